@@ -22,12 +22,12 @@ type ClusterKickPolicySpec struct {
 	// +optional
 	Discovery *Discovery `json:"discovery,omitempty"`
 
-	// adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload, for example when you
-	// create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date.
+	// adoption controls what KICK assumes about running Pods when it first sees a workload, for example when you create the policy. With
+	// Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date.
 	//
 	// With Trust, KICK assumes that the Pods have the content that was written before KICK first saw the workload, unless KICK saw that
-	// change happen. Every later change still triggers a restart, including changes made while KICK is down. Trust applies only if every
-	// policy that manages the workload sets it.
+	// change happen. Later changes trigger a restart, even if KICK is down at the time. Trust applies only if every policy that manages the
+	// workload sets it.
 	//
 	// The field has no effect without discovery.
 	//
@@ -35,7 +35,7 @@ type ClusterKickPolicySpec struct {
 	Adoption AdoptionMode `json:"adoption,omitempty"`
 
 	// suspend blocks the restarts of all workloads that this policy applies to, even if another, active policy selects them too. KICK still
-	// records changes, and the restarts continue when you set suspend to false. Defaults to false.
+	// records changes. Defaults to false.
 	//
 	// +optional
 	// +kubebuilder:default=false
@@ -67,7 +67,7 @@ type ClusterKickPolicySpec struct {
 	// +optional
 	OverrideRight OverrideRight `json:"overrideRight,omitempty"`
 
-	// gitOps makes restarts wait for Argo CD or Flux. By default restarts wait for neither tool.
+	// gitOps makes restarts wait for Argo CD or Flux.
 	//
 	// +optional
 	// +kubebuilder:default={}
@@ -82,14 +82,13 @@ type ClusterKickPolicySpec struct {
 	// +kubebuilder:default={}
 	Restart Restart `json:"restart,omitzero"`
 
-	// guard controls what the restart webhook does when anyone other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
-	// Pod template of a selected workload, as "kubectl rollout restart" does.
+	// guard controls what the webhook does when anyone other than KICK sets the restartedAt annotation of a selected workload, as "kubectl
+	// rollout restart" does.
 	//
-	// Enforce, the default, denies the update and explains how to request the restart from KICK. Redirect removes the new annotation from
-	// the update, and KICK restarts the workload on the user's behalf when the policies allow it. Warn allows the update with a warning.
-	// "Off" allows it silently (write the quotes in YAML).
+	// Enforce, the default, denies the update. With Redirect, KICK takes over the restart and runs it when the policies allow it. Warn
+	// allows the update with a warning. "Off" allows it silently (write the quotes in YAML).
 	//
-	// In every mode you can remove the annotation, or return to the value of an existing revision with "kubectl rollout undo".
+	// Every mode lets you remove the annotation, or run "kubectl rollout undo".
 	//
 	// If several active policies apply to a workload, the strictest mode wins. However, if this policy has no discovery and sets Enforce,
 	// and another policy sets Redirect, then Redirect applies.

@@ -14,7 +14,7 @@ const (
 	ConditionReady = "Ready"
 	// ConditionReconciling is True while KICK expects progress without manual action.
 	ConditionReconciling = "Reconciling"
-	// ConditionStalled is True when a problem needs manual action.
+	// Condition
 	ConditionStalled = "Stalled"
 )
 
@@ -28,9 +28,8 @@ const ConditionScopeExclusive = "ScopeExclusive"
 
 // Reasons of the condition ScopeExclusive.
 const (
-	// ReasonSharedWorkloads (ScopeExclusive): other policies also select some of the workloads. The message names those policies.
-	// Do: Nothing, if the overlap is intended. [All of the policies](namespaces.md) have to allow a
-	// restart.
+	// ReasonSharedWorkloads (ScopeExclusive): other policies also select some of the workloads.
+	// Do: Nothing, if this is intended. [All of the policies](namespaces.md) have to allow a restart.
 	ReasonSharedWorkloads = "SharedWorkloads"
 	// ReasonNoOverlap (ScopeExclusive): no other policy selects any of the workloads.
 	// Do: Nothing.
@@ -46,15 +45,15 @@ const (
 	// Do: Nothing.
 	ReasonMatched = "Matched"
 	// ReasonNoWorkloads (SelectorsMatch): there are no workloads yet that the policy could select.
-	// Do: Deploy the workloads, or check that the policy is in the right namespace.
+	// Do: Deploy the workloads, or check the policy's namespace.
 	ReasonNoWorkloads = "NoWorkloads"
 	// ReasonNothingSelected (SelectorsMatch): a selector matches no namespace, no workload, or none of the Secrets and ConfigMaps that the
-	// workloads use. The `Ready` condition also shows this reason, but stays True.
-	// Do: Fix the selector or add the missing labels. `kubectl kick preview -f FILE` shows what a policy selects.
+	// workloads use. `Ready` also shows this reason, but stays True.
+	// Do: Fix the selector or the labels, and check with `kubectl kick preview`.
 	ReasonNothingSelected = "NothingSelected"
 	// ReasonPodLabelsOnly (SelectorsMatch): the policy selects some workloads, but misses others that have the labels only on their Pod
 	// template.
-	// Do: If KICK should manage those workloads, add the labels to their own `metadata.labels`.
+	// Do: To manage them, add the labels to their own `metadata.labels`.
 	ReasonPodLabelsOnly = "PodLabelsOnly"
 )
 
@@ -66,7 +65,7 @@ const (
 	// ReasonNoWindowOver (ScheduleCurrent): every one-time window (a window with `from` or `until`) is active or in the future.
 	// Do: Nothing.
 	ReasonNoWindowOver = "NoWindowOver"
-	// ReasonWindowOver (ScheduleCurrent): a one-time window has ended. The message names the window.
+	// ReasonWindowOver (ScheduleCurrent): a one-time window has ended.
 	// Do: Remove the window, or give it new dates.
 	ReasonWindowOver = "WindowOver"
 )
@@ -77,18 +76,18 @@ const ConditionSecretsFollowed = "SecretsFollowed"
 // Reasons of a KickPolicy.
 const (
 	// ReasonSuspended (Policy): `spec.suspend` is true. KICK still records changes, and the policy stays Ready.
-	// Do: Set `spec.suspend: false` to resume restarts.
+	// Do: Set it to false.
 	ReasonSuspended = "Suspended"
-	// ReasonSelectorInvalid (Policy): a selector or `discovery.reloader` is invalid, so the policy selects no workloads. The
-	// `SelectorsMatch` condition also shows this reason.
+	// ReasonSelectorInvalid (Policy): a selector or `discovery.reloader` is invalid, so the policy selects no workloads. `SelectorsMatch`
+	// also shows this reason.
 	// Do: Fix the field that the message names.
 	ReasonSelectorInvalid = "SelectorInvalid"
 	// ReasonSharedSourcesInvalid (Policy): `restart.sharedSources` or `restart.canaryNamespaces` is invalid. The rest of the policy is in
-	// effect, and each namespace has its own canaries for the affected Secrets and ConfigMaps.
+	// effect, with separate canaries in each namespace.
 	// Do: Fix the field that the message names.
 	ReasonSharedSourcesInvalid = "SharedSourcesInvalid"
-	// ReasonReservedNamespace (Policy): the policy is in the namespace that KICK runs in, where KICK never manages workloads. The
-	// `SelectorsMatch` condition also shows this reason.
+	// ReasonReservedNamespace (Policy): the policy is in the namespace that KICK runs in, where KICK never manages workloads.
+	// `SelectorsMatch` also shows this reason.
 	// Do: Move the policy and its workloads to another namespace.
 	ReasonReservedNamespace = "ReservedNamespace"
 )

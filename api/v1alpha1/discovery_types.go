@@ -13,8 +13,8 @@ type Discovery struct {
 	// +required
 	WorkloadSelector metav1.LabelSelector `json:"workloadSelector"`
 
-	// kinds lists the kinds of workloads to manage. Defaults to Deployment, StatefulSet and DaemonSet. To manage Argo Rollouts, add Rollout
-	// and install KICK with the Helm chart value argoRollouts.enabled=true.
+	// kinds lists the kinds of workloads to manage. Defaults to Deployment, StatefulSet and DaemonSet. Rollout requires the Helm chart
+	// value argoRollouts.enabled=true.
 	//
 	// Example: [Deployment, Rollout]
 	//
@@ -24,9 +24,8 @@ type Discovery struct {
 	// +kubebuilder:validation:MaxItems=4
 	Kinds []WorkloadKind `json:"kinds,omitempty"`
 
-	// honor makes KICK read the annotations of Stakater Reloader or Wave. The policy then manages only the workloads that opt in with those
-	// annotations, and only for the Secrets and ConfigMaps that the annotations cover. The selectors still apply. By default the policy
-	// ignores the annotations of both tools.
+	// honor makes KICK read the annotations of Stakater Reloader or Wave. The policy then manages only the workloads and sources that those
+	// annotations opt in. The selectors still apply.
 	//
 	// Example: [Reloader, Wave]
 	//
@@ -36,8 +35,7 @@ type Discovery struct {
 	// +kubebuilder:validation:MaxItems=2
 	Honor []Tool `json:"honor,omitempty"`
 
-	// reloader holds the equivalents of Reloader's command-line flags. Set it if you ran Reloader with --auto-reload-all or with custom
-	// annotation names. It requires Reloader in honor.
+	// reloader holds the equivalents of Reloader's command-line flags. It requires Reloader in honor.
 	//
 	// +optional
 	Reloader *ReloaderSettings `json:"reloader,omitempty"`
@@ -54,8 +52,7 @@ type Discovery struct {
 	// +kubebuilder:validation:items:Enum=Secret;ConfigMap
 	SourceKinds []SourceKind `json:"sourceKinds,omitempty"`
 
-	// dependencySelector selects the Secrets and ConfigMaps whose changes trigger a restart, by their labels. By default the selector
-	// matches every Secret and ConfigMap that a selected workload uses.
+	// dependencySelector selects the Secrets and ConfigMaps whose changes trigger a restart, by their labels. By default all of them match.
 	//
 	// Example: {matchLabels: {tier: db}}
 	//
@@ -63,26 +60,24 @@ type Discovery struct {
 	DependencySelector *metav1.LabelSelector `json:"dependencySelector,omitempty"`
 
 	// granularity controls which changes of a Secret or ConfigMap trigger a restart. With Source, the default, any change of its content
-	// does. With Key, only changes of the keys that the workload uses do. For example, a workload that reads only the key "password" does
-	// not restart when the key "url" changes.
+	// does. With Key, only changes of the keys that the workload uses do.
 	//
-	// A workload uses individual keys through secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a mount. With
-	// envFrom, or a volume that is mounted as a whole, it uses every key. For a Secret or ConfigMap with more than 256 keys, any change
-	// triggers a restart.
+	// With envFrom, or a volume without items or subPath, a workload uses every key. For a Secret or ConfigMap with more than 256 keys, any
+	// change triggers a restart.
 	//
 	// +optional
 	// +kubebuilder:default=Source
 	Granularity Granularity `json:"granularity,omitempty"`
 
 	// generatedSources controls restarts for a Secret or ConfigMap that has the same controller owner as the workload, for example when a
-	// database operator generates both. Such operators usually reload the configuration themselves. With Follow, the default, KICK restarts
-	// the workload when the object changes. With Ignore, KICK leaves the change to the operator.
+	// database operator generates both. With Follow, the default, KICK restarts the workload. With Ignore, KICK leaves the change to the
+	// operator.
 	//
 	// +optional
 	GeneratedSources SourcesMode `json:"generatedSources,omitempty"`
 
-	// secretsStoreCSI controls whether a workload restarts when the Secrets Store CSI driver rotates the files that its Pods mount. To turn
-	// these restarts on, set Follow and install KICK with the Helm chart value secretsStoreCSI.enabled=true. Defaults to Ignore.
+	// secretsStoreCSI controls whether a workload restarts when the Secrets Store CSI driver rotates the files that its Pods mount. Follow
+	// requires the Helm chart value secretsStoreCSI.enabled=true. Defaults to Ignore.
 	//
 	// +optional
 	SecretsStoreCSI SourcesMode `json:"secretsStoreCSI,omitempty"`

@@ -6,20 +6,18 @@ const ConditionIntegrationsAvailable = "IntegrationsAvailable"
 
 // Reasons of the condition IntegrationsAvailable.
 const (
-	// ReasonAvailable (IntegrationsAvailable): KICK is watching the resources of Argo Rollouts or the Secrets Store CSI driver that the
-	// policy needs.
+	// ReasonAvailable (IntegrationsAvailable): KICK is watching the resources that the policy needs.
 	// Do: Nothing.
 	ReasonAvailable = "Available"
 	// ReasonNotInstalled (IntegrationsAvailable): the policy needs Argo Rollouts or the Secrets Store CSI driver, but the cluster does not
-	// have its CRD. The `Ready` condition also shows this reason, but stays True.
-	// Do: Install Argo Rollouts or the CSI driver, or remove the setting that needs it from the policy.
+	// have its CRD. `Ready` also shows this reason, but stays True.
+	// Do: Install the tool, or remove the setting that needs it.
 	ReasonNotInstalled = "NotInstalled"
-	// ReasonRightsMissing (IntegrationsAvailable): KICK does not have the RBAC permission to watch the resources of Argo Rollouts or the
-	// CSI driver. The `Ready` condition also shows this reason, but stays True.
+	// ReasonRightsMissing (IntegrationsAvailable): KICK lacks the RBAC permission to watch those resources. `Ready` also shows this reason,
+	// but stays True.
 	// Do: Set the Helm chart value that the message names.
 	ReasonRightsMissing = "RightsMissing"
-	// ReasonDiscovering (IntegrationsAvailable): KICK is waiting for the API server to report whether the resources are available. The
-	// reason clears automatically.
+	// ReasonDiscovering (IntegrationsAvailable): KICK is waiting for the API server to report whether the resources are available.
 	// Do: Nothing.
 	ReasonDiscovering = "Discovering"
 )

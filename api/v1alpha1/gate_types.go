@@ -10,18 +10,18 @@ import (
 // Gate describes why a restart is waiting. The gate is the series of checks, such as maintenance windows and canaries, that must all allow
 // a restart.
 type Gate struct {
-	// reason identifies the first check that blocks the restart, such as OutsideSchedule. The conditions show the same reason.
+	// reason identifies the first check that blocks the restart, such as OutsideSchedule.
 	//
 	// +required
 	Reason string `json:"reason"`
 
-	// message explains in words why the restart is waiting.
+	// message explains why the restart is waiting.
 	//
 	// +optional
 	Message string `json:"message,omitempty"`
 
 	// requeueAt is the next time at which the schedules of all policies allow a restart. It is an RFC 3339 timestamp in the time zone of
-	// the window that determines it. The field is absent if the restart is not waiting for a known opening time.
+	// the window that determines it. It is absent unless the restart waits for a known opening.
 	//
 	// +optional
 	RequeueAt string `json:"requeueAt,omitempty"`
@@ -36,8 +36,8 @@ type Gate struct {
 	// +optional
 	Overridable bool `json:"overridable,omitempty"`
 
-	// policies lists the policies that block the restart, as kind/name, such as ClusterKickPolicy/freeze. If a concurrency limit blocks the
-	// restart, the policy is named in message instead.
+	// policies lists the policies that block the restart, as kind/name, such as ClusterKickPolicy/freeze. For a concurrency limit, see
+	// message.
 	//
 	// +optional
 	// +listType=atomic
@@ -65,7 +65,7 @@ type Proceed struct {
 	// +kubebuilder:validation:MaxLength=64
 	Stamp string `json:"stamp"`
 
-	// requestedBy is the Kubernetes user name of the user who made the decision. The webhook rejects any name other than your own.
+	// requestedBy is the Kubernetes user who made the decision. You can only name yourself.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
@@ -82,8 +82,7 @@ type Proceed struct {
 	// +optional
 	Override bool `json:"override,omitempty"`
 
-	// clusterOverride works like manual.clusterOverride. "kubectl kick proceed --override" sets it if a policy requires it and you have the
-	// permission.
+	// clusterOverride works like manual.clusterOverride. "kubectl kick proceed --override" sets it when needed.
 	//
 	// +optional
 	ClusterOverride bool `json:"clusterOverride,omitempty"`

@@ -7,7 +7,7 @@ const ResultSuperseded = "Superseded"
 
 // RestartRecord describes one restart that KICK performed.
 type RestartRecord struct {
-	// startedAt is when KICK triggered the restart by setting the restartedAt annotation, or spec.restartAt of an Argo Rollout.
+	// startedAt is when KICK triggered the restart.
 	//
 	// +required
 	StartedAt metav1.MicroTime `json:"startedAt"`
@@ -43,8 +43,7 @@ type RestartRecord struct {
 	// +optional
 	Expiry *ExpiryPassage `json:"expiry,omitempty"`
 
-	// proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". Each entry is either a canary that this
-	// restart waited for, or this workload itself.
+	// proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". An entry can be this workload itself.
 	//
 	// +optional
 	// +listType=atomic
@@ -62,7 +61,7 @@ type RestartRecord struct {
 	// +optional
 	Waited *Wait `json:"waited,omitempty"`
 
-	// endedAt is when the restart finished with its result.
+	// endedAt is when the restart finished.
 	//
 	// +optional
 	EndedAt *metav1.MicroTime `json:"endedAt,omitempty"`

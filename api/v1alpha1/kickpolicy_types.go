@@ -6,19 +6,18 @@ import (
 
 // KickPolicySpec defines which workloads in the policy's namespace KICK manages, and when they may restart.
 type KickPolicySpec struct {
-	// suspend pauses the restarts of this policy. KICK still records changes. KickRequests wait with the reason PolicySuspended, and
-	// continue when you set suspend to false. If another, active policy manages the same workload, that policy can still restart it.
-	// Defaults to false.
+	// suspend pauses the restarts of this policy. KICK still records changes. If another, active policy manages the same workload, that
+	// policy can still restart it. Defaults to false.
 	//
 	// +optional
 	// +kubebuilder:default=false
 	Suspend bool `json:"suspend,omitempty"`
 
-	// dryRun shows which workloads KICK would restart, without restarting them. The KickRequest of a workload that needs a restart waits
-	// with the reason DryRun, and continues when you set dryRun to false. Defaults to false.
+	// dryRun shows which workloads KICK would restart, without restarting them. Their KickRequests wait with the reason DryRun. Defaults to
+	// false.
 	//
-	// If an active policy (neither suspended nor in dry-run mode) selects the same workload, the active policy decides. A policy in dry-run
-	// mode only warns about "kubectl rollout restart", even with guard: Enforce.
+	// If an active policy (neither suspended nor a dry run) selects the same workload, that policy decides. A policy in dry-run mode only
+	// warns about "kubectl rollout restart", even with guard: Enforce.
 	//
 	// +optional
 	// +kubebuilder:default=false
@@ -29,12 +28,12 @@ type KickPolicySpec struct {
 	// +required
 	Discovery Discovery `json:"discovery"`
 
-	// adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload, for example when you
-	// create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date.
+	// adoption controls what KICK assumes about running Pods when it first sees a workload, for example when you create the policy. With
+	// Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date.
 	//
 	// With Trust, KICK assumes that the Pods have the content that was written before KICK first saw the workload, unless KICK saw that
-	// change happen. Every later change still triggers a restart, including changes made while KICK is down. Trust applies only if every
-	// policy that manages the workload sets it.
+	// change happen. Later changes trigger a restart, even if KICK is down at the time. Trust applies only if every policy that manages the
+	// workload sets it.
 	//
 	// +optional
 	Adoption AdoptionMode `json:"adoption,omitempty"`
@@ -44,7 +43,7 @@ type KickPolicySpec struct {
 	// +optional
 	Schedule Schedule `json:"schedule,omitzero"`
 
-	// gitOps makes restarts wait for Argo CD or Flux. By default restarts wait for neither tool.
+	// gitOps makes restarts wait for Argo CD or Flux.
 	//
 	// +optional
 	// +kubebuilder:default={}
@@ -57,14 +56,13 @@ type KickPolicySpec struct {
 	// +kubebuilder:default={}
 	Restart Restart `json:"restart,omitzero"`
 
-	// guard controls what the restart webhook does when anyone other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
-	// Pod template of a selected workload, as "kubectl rollout restart" does.
+	// guard controls what the webhook does when anyone other than KICK sets the restartedAt annotation of a selected workload, as "kubectl
+	// rollout restart" does.
 	//
-	// Enforce, the default, denies the update and explains how to request the restart from KICK. Redirect removes the new annotation from
-	// the update, and KICK restarts the workload on the user's behalf when the policies allow it. Warn allows the update with a warning.
-	// "Off" allows it silently (write the quotes in YAML).
+	// Enforce, the default, denies the update. With Redirect, KICK takes over the restart and runs it when the policies allow it. Warn
+	// allows the update with a warning. "Off" allows it silently (write the quotes in YAML).
 	//
-	// In every mode you can remove the annotation, or return to the value of an existing revision with "kubectl rollout undo".
+	// Every mode lets you remove the annotation, or run "kubectl rollout undo".
 	//
 	// +optional
 	// +kubebuilder:default=Enforce
@@ -143,15 +141,15 @@ const (
 // GitOps defines whether restarts wait for Argo CD or Flux.
 type GitOps struct {
 	// provider is the GitOps tool that deploys the workloads. With ArgoCD, each workload must belong to exactly one Application. With Flux,
-	// it must belong to exactly one Kustomization or HelmRelease. Auto accepts either tool. This object is the workload's owner, and the
-	// restart of a workload without an owner waits. None, the default, turns the GitOps checks off.
+	// it must belong to exactly one Kustomization or HelmRelease. Auto accepts either tool. Without such an owner, the restart waits. None,
+	// the default, turns these checks off.
 	//
 	// +optional
 	// +kubebuilder:default=None
 	Provider GitOpsProvider `json:"provider,omitempty"`
 
-	// requireReconciled makes restarts wait until the Application, Kustomization or HelmRelease that owns the workload is in sync. If you
-	// set it to false, KICK ignores the sync status, but the sync windows of an Argo CD project still apply. Defaults to true.
+	// requireReconciled makes restarts wait until the workload's owner is in sync. The sync windows of an Argo CD project apply even with
+	// false. Defaults to true.
 	//
 	// +optional
 	// +kubebuilder:default=true
@@ -177,9 +175,8 @@ const (
 
 // Restart controls the timing and order of restarts.
 type Restart struct {
-	// quietPeriod is how long KICK waits after the most recent change before it restarts a workload, so that related changes cause only one
-	// restart. Defaults to 5s. With 0s KICK restarts immediately, and new Pods may get the old content if their kubelet has not yet seen
-	// the change.
+	// quietPeriod is how long KICK waits after the last change, so that related changes cause only one restart. Defaults to 5s. With 0s
+	// KICK restarts immediately, and new Pods may get the old content if their kubelet has not yet seen the change.
 	//
 	// Example: 30s
 	//
@@ -208,8 +205,7 @@ type Restart struct {
 	MinInterval *Duration `json:"minInterval,omitempty"`
 
 	// maxConcurrent is the maximum number of this policy's workloads that restart at the same time. A restart counts from when KICK
-	// triggers it until the last old Pod is gone. By default only the cluster-wide limit applies, which is the Helm chart value
-	// maxConcurrentRestarts.
+	// triggers it until the last old Pod is gone. By default only the Helm chart value maxConcurrentRestarts applies.
 	//
 	// Example: 5
 	//
@@ -218,11 +214,10 @@ type Restart struct {
 	// +kubebuilder:validation:Maximum=2147483647
 	MaxConcurrent *int32 `json:"maxConcurrent,omitempty"`
 
-	// canary is the number of workloads that restart first when a change affects several workloads. The other workloads restart after these
-	// canaries have succeeded, and keep their old Pods if a canary fails. By default there are no canaries.
+	// canary is the number of workloads that restart first when a change affects several workloads. The others keep their old Pods until
+	// these canaries have succeeded. By default there are no canaries.
 	//
-	// To choose a canary yourself, give the workload the label kick.dev/canary: "true". Otherwise KICK prefers Deployments with a rolling
-	// update, and then workloads with fewer Pods.
+	// To choose a canary, give the workload the label kick.dev/canary: "true".
 	//
 	// Example: 1
 	//
@@ -232,7 +227,7 @@ type Restart struct {
 	Canary int32 `json:"canary,omitempty"`
 
 	// canarySoak is the soak time: how long the new Pods of a canary must stay ready, without a container restart, before the other
-	// workloads restart. Defaults to 15s. With 0s the other workloads restart as soon as the canary's rollout is complete.
+	// workloads restart. Defaults to 15s. Set 0s to wait only for the rollout.
 	//
 	// Example: 2m
 	//
@@ -252,39 +247,37 @@ type Restart struct {
 	// +kubebuilder:validation:items:MaxLength=270
 	SharedSources []string `json:"sharedSources,omitempty"`
 
-	// canaryNamespaces selects, by their labels, the namespaces from which KICK chooses the canaries for sharedSources. A workload in
-	// another namespace then cannot block or approve a change for the other namespaces. By default a canary can be in any namespace of the
-	// policy.
+	// canaryNamespaces selects, by their labels, the namespaces from which KICK chooses the canaries for sharedSources. By default a canary
+	// can be in any namespace of the policy.
 	//
 	// Example: {matchLabels: {stage: staging}}
 	//
 	// +optional
 	CanaryNamespaces *metav1.LabelSelector `json:"canaryNamespaces,omitempty"`
 
-	// disruptionBudgets controls whether restarts wait for the PodDisruptionBudgets that select the workload's Pods. With Respect, the
-	// default, a restart waits while a budget allows no disruptions because Pods are missing or not ready, and workloads that share a
-	// budget restart one at a time. Ignore turns these checks off, if every policy of the workload sets it.
+	// disruptionBudgets controls whether restarts wait for PodDisruptionBudgets. With Respect, the default, a restart waits while a budget
+	// allows no disruptions because Pods are missing or not ready, and workloads that share a budget restart one at a time. Ignore turns
+	// these checks off, if every policy of the workload sets it.
 	//
 	// +optional
 	DisruptionBudgets BudgetMode `json:"disruptionBudgets,omitempty"`
 
 	// helm controls whether restarts wait for the Helm release that owns the workload. With Wait, the default, a restart waits until Helm
-	// has applied the manifests of the release. If an upgrade changes a Secret or ConfigMap and fails before it applies the workload, KICK
-	// does not restart for that change. Ignore turns these checks off, if every policy of the workload sets it.
+	// has applied the manifests. A change from a failed upgrade can keep waiting. Ignore turns these checks off, if every policy of the
+	// workload sets it.
 	//
 	// +optional
 	Helm HelmMode `json:"helm,omitempty"`
 
-	// downtime controls whether KICK may restart an Argo Rollout if no Pod would be available during the restart. Argo Rollouts evicts a
-	// Pod before it starts the replacement, so this affects every Rollout with one replica. Refuse, the default, blocks such a restart.
-	// Accept allows it, if every policy that manages the workload sets Accept.
+	// downtime controls whether KICK may restart an Argo Rollout if no Pod would be available during the restart. This affects every
+	// Rollout with one replica. Refuse, the default, blocks such a restart. Accept allows it, if every policy that manages the workload
+	// sets Accept.
 	//
 	// +optional
 	Downtime DowntimeMode `json:"downtime,omitempty"`
 
 	// rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After this
-	// time, a restart by KICK is marked as failed, and KICK stops waiting for a rollout that it did not start. A rollout that keeps making
-	// progress has no time limit. Defaults to 15m.
+	// time, a restart by KICK is marked as failed, and KICK stops waiting for a rollout that it did not start. Defaults to 15m.
 	//
 	// Example: 1h
 	//
@@ -301,8 +294,7 @@ type KickPolicyStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// matchedWorkloads is the number of workloads that the policy selects. KICK updates the number at most once a minute, so it can be
-	// slightly out of date.
+	// matchedWorkloads is the number of workloads that the policy selects. KICK updates the number at most once a minute.
 	//
 	// +optional
 	MatchedWorkloads *int32 `json:"matchedWorkloads,omitempty"`
@@ -344,8 +336,7 @@ type Opening struct {
 	Until string `json:"until,omitempty"`
 }
 
-// KickPolicy selects workloads in its namespace that KICK restarts when the content of a Secret or ConfigMap that they use changes. It
-// also defines when those restarts may run.
+// KickPolicy selects workloads in its namespace that KICK restarts when the content of a Secret or ConfigMap that they use changes.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

@@ -43,8 +43,7 @@ type ManualRestart struct {
 	// +kubebuilder:validation:Pattern=`^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$`
 	RequestedAt metav1.MicroTime `json:"requestedAt"`
 
-	// requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-	// which "kubectl auth whoami" shows.
+	// requestedBy is the Kubernetes user who requested the restart. You can only name yourself, as "kubectl auth whoami" shows.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
@@ -119,7 +118,7 @@ type TargetRef struct {
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
 
-	// uid is the metadata.uid of the workload. It distinguishes the workload from a deleted workload that had the same name.
+	// uid is the metadata.uid of the workload.
 	//
 	// +required
 	// +kubebuilder:validation:Type=string
@@ -164,7 +163,7 @@ type SourceChange struct {
 	// +kubebuilder:validation:Enum=Secret;ConfigMap;SecretProviderClass;Manual
 	Kind SourceKind `json:"kind"`
 
-	// name is the name of the object that changed, in the namespace of the request. For a manual restart, it is the name of the user.
+	// name is the name of the object that changed, or of the user for a manual restart.
 	//
 	// +required
 	Name string `json:"name"`
@@ -218,7 +217,7 @@ type KickRequestStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// phase summarizes the state of the request. In Succeeded, NoLongerRequired and Failed, the request is finished. A new change or a
-	// manual restart reopens a finished request.
+	// manual restart reopens it.
 	//
 	// +optional
 	Phase Phase `json:"phase,omitempty"`
@@ -322,8 +321,8 @@ type KickRequestStatus struct {
 	// +optional
 	CompletedAt *metav1.MicroTime `json:"completedAt,omitempty"`
 
-	// conditions always contains Ready, Reconciling, Stalled and Restarted. Stalled is True when a problem needs manual action. Restarted
-	// is True after a completed restart, False if the restart failed or was not needed, and Unknown until the request finishes.
+	// conditions always contains Ready, Reconciling, Stalled and Restarted. Restarted is True after a completed restart, False if the
+	// restart failed or was not needed, and Unknown until the request finishes.
 	//
 	// +optional
 	// +listType=map
@@ -331,9 +330,8 @@ type KickRequestStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// KickRequest tracks the restart of one workload: its cause, what it is waiting for, and its result. It is named after the workload, such
-// as deployment-web. KICK creates the request when a Secret or ConfigMap of the workload changes, reuses it for later restarts, and
-// deletes it some time after it has finished.
+// KickRequest tracks the restart of one workload: its cause, what it is waiting for, and its result. KICK creates the request when a Secret
+// or ConfigMap changes, and reuses it for later restarts.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

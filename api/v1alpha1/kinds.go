@@ -39,15 +39,13 @@ const (
 	Manual SourceKind = "Manual"
 )
 
-// RestartedAtAnnotation (Annotation): triggers a rollout when the value changes. KICK restarts workloads this way, as `kubectl rollout
-// restart` does. If anyone else sets it, the [webhook](admission.md) applies the policy's `guard`. For an Argo Rollout, KICK sets
-// `spec.restartAt` instead.
+// RestartedAtAnnotation (Annotation): triggers a rollout when the value changes. If anyone but KICK sets it, the [webhook](admission.md)
+// applies the policy's `guard`. For an Argo Rollout, KICK sets `spec.restartAt` instead.
 // On: Pod template.
 // Set by: KICK, or `kubectl rollout restart`.
 const RestartedAtAnnotation = "kubectl.kubernetes.io/restartedAt"
 
-// CanaryLabel (Label): with the value `"true"`, makes KICK prefer the workload as a [canary](canaries.md), which restarts before the other
-// workloads.
+// CanaryLabel (Label): with the value `"true"`, makes KICK prefer the workload as a [canary](canaries.md).
 // On: Workload.
 // Set by: You.
 const CanaryLabel = "kick.dev/canary"

@@ -5,8 +5,7 @@ type Schedule struct {
 	// windows lists the periods in which restarts are allowed or denied. Set cron and duration for a recurring window, or from and until
 	// for a one-time window.
 	//
-	// If you list any Allow window, restarts run only while an Allow window is active. If you list only Deny windows, restarts run at any
-	// other time. When both kinds are active, Deny wins.
+	// If you list any Allow window, restarts run only during Allow windows. Deny wins over Allow.
 	//
 	// +optional
 	// +listType=atomic
@@ -14,8 +13,8 @@ type Schedule struct {
 	Windows []Window `json:"windows,omitempty"`
 
 	// expiry allows a restart outside the windows of this policy if the TLS certificate that the Pods are using expires within this time.
-	// It applies when the key tls.crt of a Secret or ConfigMap already holds a renewed certificate that expires later. It does not bypass
-	// the windows of other policies or of Argo CD. By default KICK waits for the window, and only warns about the expiry.
+	// The key tls.crt must already hold a renewed certificate. It does not bypass the windows of other policies or of Argo CD. By default
+	// KICK waits for the window, and only warns about the expiry.
 	//
 	// Example: 24h
 	//
@@ -46,10 +45,9 @@ type Window struct {
 	// +required
 	Kind WindowKind `json:"kind"`
 
-	// cron is when a recurring window starts, as a cron expression with five fields: minute, hour, day of month, month and day of week. If
-	// you restrict both the day of month and the day of week, a day that matches either one counts. Write days of the week as names or as 0
-	// to 7, where both 0 and 7 are Sunday. You can also use @hourly, @daily, @weekly, @monthly and @yearly. The following example starts at
-	// 02:00 from Monday to Friday.
+	// cron is when a recurring window starts, as a standard cron expression with five fields. If you restrict both the day of month and the
+	// day of week, a day that matches either one counts. Write days of the week as names or as 0 to 7, where both 0 and 7 are Sunday. You
+	// can also use @hourly, @daily, @weekly, @monthly and @yearly.
 	//
 	// Example: 0 2 * * 1-5
 	//
@@ -89,9 +87,8 @@ type Window struct {
 	// +kubebuilder:validation:MaxLength=64
 	Until string `json:"until,omitempty"`
 
-	// timeZone is the IANA time zone for cron, from and until. It is case-insensitive. Defaults to UTC, regardless of the time zone that
-	// KICK runs in. If a daylight saving change skips the start time, the window starts at the end of the skipped period. If a cron start
-	// time occurs twice, the window starts twice.
+	// timeZone is the IANA time zone for cron, from and until. It is case-insensitive. Defaults to UTC. If a daylight saving change skips
+	// the start time, the window starts at the end of the skipped period. If a cron start time occurs twice, the window starts twice.
 	//
 	// Example: Europe/Berlin
 	//

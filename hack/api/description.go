@@ -57,6 +57,13 @@ func (f field) defaultCell() string {
 func (f field) descriptionCell(known ...string) string {
 	own := slices.DeleteFunc(paragraphs(f.schema.Description), func(paragraph string) bool { return slices.Contains(known, paragraph) })
 	text := strings.Replace(format(own), " Defaults to "+f.defaultValue()+".", "", 1)
+	text = defaultMention.ReplaceAllStringFunc(text, func(mention string) string {
+		value, _, _ := strings.Cut(mention, ",")
+		if strings.Contains(text, "With "+mention) {
+			return value + ","
+		}
+		return value
+	})
 	if rest, named := strings.CutPrefix(text, f.name+" "); named {
 		text = markdown.Capitalize(strings.TrimPrefix(rest, "is "))
 	}

@@ -11,8 +11,7 @@ import (
 	"github.com/kick-dev/kick/hack/internal/markdown"
 )
 
-const specIntro = `This page lists the fields under ~spec~ in the API version ~%s~. For the fields that KICK writes, see
-[Status fields](status.md). You can read the same text in a terminal, for example with ~kubectl explain kickpolicy.spec.restart~.
+const specIntro = `These are the fields under ~spec~ in ~%s~, as ~kubectl explain~ shows them. See also [Status fields](status.md).
 
 - A **duration** has up to 32 characters and the units w, d, h, m, s and ms, such as ~90s~, ~2h 30m~ or ~1d~. A day is always 24 hours.
 - A **label selector** is the standard Kubernetes type. It can have up to %[2]d ~matchLabels~ and %[2]d ~matchExpressions~, and an

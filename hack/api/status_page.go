@@ -8,8 +8,8 @@ import (
 	"github.com/kick-dev/kick/hack/internal/markdown"
 )
 
-const statusIntro = `This page lists the fields under ~status~ that are meant for you and your scripts. The other status fields, and the
-KickLedger objects, are KICK's bookkeeping and are left out. [Why does it wait?](reasons.md) explains the reasons in the conditions.`
+const statusIntro = `These fields under ~status~ are meant for you and your scripts. The other fields, and KickLedger objects, are
+internal. [Why does it wait?](reasons.md) explains the reasons in the conditions.`
 
 // The status fields that are for users, in the order of the page.
 var (

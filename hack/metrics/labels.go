@@ -26,13 +26,13 @@ var enumerations = []enumeration{
 
 // otherLabels describes the values of all other labels.
 var otherLabels = [][2]string{
-	{"format", "The format of the KickNotification: `JSON`, `CloudEvents` or `Slack`."},
+	{"format", "`JSON`, `CloudEvents` or `Slack`."},
 	{"go_version", "The Go version that KICK was built with."},
-	{"kind", "The kind of the workload: `Deployment`, `StatefulSet`, `DaemonSet` or `Rollout`."},
+	{"kind", "`Deployment`, `StatefulSet`, `DaemonSet` or `Rollout`."},
 	{"phase", "The [phase](status.md) of the KickRequest, such as `WaitingForGate`."},
 	{"ready", "The status of the Ready condition: `True`, `False` or `Unknown`."},
 	{"reason", "The reason of the [check that blocks the restart](gate.md), such as `OutsideSchedule`."},
-	{"state", "The state of the check: `done` or `waiting`."},
+	{"state", "`done` or `waiting`."},
 	{"version", "The version of KICK."},
 	{"webhook", "The [webhook](admission.md): `kickpolicy.kick.dev`, `kickrequest.kick.dev`, `guard.kick.dev`, `redirect.kick.dev` or " +
 		"`sources.kick.dev`. Calls of `rollback.kick.dev` count as `guard.kick.dev`, and those of `suspend.kick.dev` as " +

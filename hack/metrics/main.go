@@ -4,6 +4,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -30,9 +31,8 @@ func generate(root, path string) error {
 	return text.Write(path)
 }
 
-const intro = `The manager serves these metrics on its metrics port, in addition to the standard metrics of Go and controller-runtime. No
-label contains the name of a Secret, a ConfigMap or a workload, and no metric is derived from the content of a Secret or ConfigMap.
-[Monitoring](monitoring.md) covers scraping, and the chart's alerts and dashboard.
+const intro = `The manager serves these metrics, and those of Go and controller-runtime. No metric reveals the name or content of a Secret
+or ConfigMap, or the name of a workload. [Monitoring](monitoring.md) covers scraping, alerts and the dashboard.
 
 Each replica counts only its own work, so sum the counters over all replicas. Every replica reports the same gauges about KickRequests
 and policies, so take their maximum. Every series of a counter starts at 0, so increase() includes the first event.`
@@ -47,7 +47,8 @@ func page(root string) (*markdown.Page, error) {
 	}
 	var rows [][]string
 	for _, m := range registered {
-		rows = append(rows, []string{markdown.Code(m.name), m.kind, markdown.Code(m.labels...), m.help})
+		help := strings.Replace(m.help, "; the same on every replica", "", 1) // The introduction says so.
+		rows = append(rows, []string{markdown.Code(m.name), m.kind, markdown.Code(m.labels...), help})
 	}
 	text := markdown.NewPage("the registered metrics", "Metrics")
 	text.Add(intro)

@@ -2,8 +2,7 @@
 // incomplete. A comment has one paragraph for each place that shows the reason:
 //
 //	ReasonPaused (WaitingForRollout): what it means.
-//	Ends: When it ends. Only the phases of an open request have this line.
-//	Do: What a user can do.
+//	Do: What a user can do, and what else ends the wait if that is not obvious.
 //
 // A place is a phase of a request, Policy or Notification for their condition Ready, or another condition of a policy.
 package main

@@ -38,8 +38,6 @@ func TestAnIncompleteCommentIsRefused(t *testing.T) {
 		"unknown place":          {"// ReasonNew (Waiting): new.\n// Do: Wait." + declared, "unknown place Waiting: write one of Pending, "},
 		"no advice":              {"// ReasonNew (Failed): new." + declared, "does not say what to do in Failed"},
 		"empty advice":           {"// ReasonNew (Failed): new.\n// Do:" + declared, "does not say what to do in Failed"},
-		"a wait without an end":  {"// ReasonNew (Executing): new.\n// Do: Wait." + declared, "does not say when it ends in Executing"},
-		"an end nobody sees":     {"// ReasonNew (Failed): new.\n// Ends: Soon.\n// Do: Wait." + declared, "does not show"},
 		"a second place":         {"// ReasonNew (Failed): new.\n// Do: Wait.\n//\n// ReasonNew (Policy): new." + declared, "to do in Policy"},
 		"no literal":             {"// ReasonNew (Policy): new.\n// Do: Wait.\nconst ReasonNew = other", "is not a string literal"},
 		"a second fault":         {declared + "\nconst ReasonNewer = \"Newer\"", "ReasonNewer lacks its text"},
@@ -61,14 +59,12 @@ func TestEachPlaceGetsItsRowAndStalledComesFromTheCode(t *testing.T) {
 	text, err := generated(t, `const (
 	// ReasonNeverOpens (WaitingForGate): closed
 	// for good.
-	// Ends: Never.
 	// Do: Mend a|b.
 	//
 	// ReasonNeverOpens (Policy): closed.
 	// Do: Mend it.
 	ReasonNeverOpens = "NeverOpens"
 	// ReasonQuiet (WaitingForGate): quiet.
-	// Ends: Soon.
 	// Do: Nothing.
 	ReasonQuiet = "QuietPeriod"
 )`)
@@ -76,8 +72,8 @@ func TestEachPlaceGetsItsRowAndStalledComesFromTheCode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"### WaitingForGate\n\n| Reason | Meaning | Stalled | Ends | What to do |\n|---|---|---|---|---|\n" +
-			"| `NeverOpens` | Closed for good. | **yes** | Never. | Mend a\\|b. |\n| `QuietPeriod` | Quiet. | no | Soon. | Nothing. |\n\n",
+		"### WaitingForGate\n\n| Reason | Meaning | Stalled | What to do |\n|---|---|---|---|\n" +
+			"| `NeverOpens` | Closed for good. | **yes** | Mend a\\|b. |\n| `QuietPeriod` | Quiet. | no | Nothing. |\n\n",
 		"| Reason | Meaning | What to do |\n|---|---|---|\n| `NeverOpens` | Closed. | Mend it. |\n\n### SelectorsMatch",
 	} {
 		if !strings.Contains(text, want) {

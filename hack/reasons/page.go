@@ -13,12 +13,11 @@ import (
 
 const intro = `This page explains the REASON column of ~kubectl get kickrequests~, ~kickpolicies~, ~clusterkickpolicies~ and
 ~kicknotifications~. The message in the object's conditions gives the details. A KickRequest shows the first [check](gate.md) that blocks
-the restart. To see all checks, run ~kubectl kick explain deployment/NAME~.
+the restart, and ~kubectl kick explain~ shows them all.
 
 - **Stalled** is the value of the request's ~Stalled~ condition. *Yes* means that you have to fix a problem. *No* means that the wait ends
-  automatically, or when you take a normal step such as resuming a policy. The **Ends** column says which.
-- **Override** means running [~kubectl kick restart --override~](manual-restarts.md), which bypasses the check and
-  requires a separate RBAC permission.
+  automatically, or with a normal step such as resuming a policy.
+- **Override** means running [~kubectl kick restart --override~](manual-restarts.md), which needs its own RBAC permission.
 - A **source** is a Secret or ConfigMap that the workload uses. A Pod is **stale** if it may still have the old content of a source.
 - Names such as ~restart.quietPeriod~ are fields in the ~spec~ of a [policy](api.md#kickpolicy).`
 
@@ -45,7 +44,8 @@ var sections = []section{
 	ofPhase("", v1alpha1.PhaseWaitingForApplicationSync, ""),
 	ofPhase("", v1alpha1.PhaseWaitingForRollout, ""),
 	ofPhase("Requests that restart", v1alpha1.PhaseExecuting,
-		"KICK triggers a restart by setting the `restartedAt` annotation on the Pod template, or `spec.restartAt` of an Argo Rollout."),
+		"KICK triggers a restart by setting the `restartedAt` annotation on the Pod template, or `spec.restartAt` of an Argo Rollout.\n"+
+			"Except with `OnDelete`, the request fails if a running rollout makes no progress for `restart.rolloutDeadline`."),
 	ofPhase("Requests that have ended", v1alpha1.PhaseSucceeded, ""),
 	ofPhase("", v1alpha1.PhaseNoLongerRequired, ""),
 	ofPhase("", v1alpha1.PhaseFailed, "KICK does not retry a failed restart. A new change or a manual restart reopens the request."),
@@ -56,9 +56,6 @@ var sections = []section{
 	ofCondition(v1alpha1.ConditionIntegrationsAvailable),
 	{place: "Notification", chapter: "Notifications", intro: "Restarts never wait for a notification."},
 }
-
-// open reports whether the place is a phase in which a request has not ended.
-func (s section) open() bool { return s.phase != "" && !s.phase.Terminal() }
 
 func page(entries []entry) *markdown.Page {
 	text := markdown.NewPage("the comments of the reasons in api/v1alpha1", "Why does it wait?")
@@ -75,22 +72,19 @@ func page(entries []entry) *markdown.Page {
 		for _, e := range entries {
 			if e.place == s.place {
 				meaning := markdown.Capitalize(e.meaning)
-				rows = append(rows, s.row(markdown.Code(e.reason), meaning, stalled(s.phase, e.reason), e.ends, e.advice))
+				rows = append(rows, s.row(markdown.Code(e.reason), meaning, stalled(s.phase, e.reason), e.advice))
 			}
 		}
-		text.Table(s.row("Reason", "Meaning", "Stalled", "Ends", "What to do"), rows)
+		text.Table(s.row("Reason", "Meaning", "Stalled", "What to do"), rows)
 	}
 	return text
 }
 
 // row leaves out the columns that the place does not have.
-func (s section) row(reason, meaning, stalled, ends, advice string) []string {
+func (s section) row(reason, meaning, stalled, advice string) []string {
 	cells := []string{reason, meaning}
 	if s.phase != "" {
 		cells = append(cells, stalled)
-	}
-	if s.open() {
-		cells = append(cells, ends)
 	}
 	return append(cells, advice)
 }

@@ -12,8 +12,8 @@ import (
 
 // entry explains a reason in one place.
 type entry struct {
-	reason, place         string
-	meaning, ends, advice string
+	reason, place   string
+	meaning, advice string
 }
 
 // read returns the entries of a package in the order of its source, or every error in its comments.
@@ -40,7 +40,7 @@ func read(folder string) ([]entry, error) {
 	return entries, errors.Join(errs...)
 }
 
-var paragraph = regexp.MustCompile(`(?s)^(\w+) \((\w+)\): (\S.*?)(?:\nEnds: (\S.*?))?(?:\nDo: (\S.*))?$`)
+var paragraph = regexp.MustCompile(`(?s)^(\w+) \((\w+)\): (\S.*?)(?:\nDo: (\S.*))?$`)
 
 func entriesOf(c constants.Constant) ([]entry, error) {
 	if c.Value == "" {
@@ -52,7 +52,7 @@ func entriesOf(c constants.Constant) ([]entry, error) {
 		if len(parts) == 0 || parts[1] != c.Name {
 			return nil, fmt.Errorf("lacks its text: begin each paragraph of its comment with %q", c.Name+" (PLACE): what it means")
 		}
-		e := entry{reason: c.Value, place: parts[2], meaning: parts[3], ends: parts[4], advice: parts[5]}
+		e := entry{reason: c.Value, place: parts[2], meaning: parts[3], advice: parts[4]}
 		if err := e.check(); err != nil {
 			return nil, err
 		}
@@ -72,10 +72,6 @@ func (e entry) check() error {
 		return fmt.Errorf("names the unknown place %s: write one of %s", e.place, strings.Join(places, ", "))
 	case e.advice == "":
 		return fmt.Errorf(`does not say what to do in %s: add a line "Do: …"`, e.place)
-	case sections[i].open() && e.ends == "":
-		return fmt.Errorf(`does not say when it ends in %s: add a line "Ends: …" before "Do: …"`, e.place)
-	case !sections[i].open() && e.ends != "":
-		return fmt.Errorf(`has a line "Ends: …", which the table of %s does not show: move it into the meaning`, e.place)
 	default:
 		return nil
 	}

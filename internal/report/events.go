@@ -19,7 +19,7 @@ import (
 
 // Reasons of events.
 const (
-	// EventKicked (Normal): KICK has started a restart. The message names the changes or the user that caused it.
+	// EventKicked (Normal): KICK has started a restart.
 	// On: Workload.
 	EventKicked = "Kicked"
 	// EventKickSucceeded (Normal): the restart is complete.
@@ -33,8 +33,8 @@ const (
 	// restart the workload. The quiet period causes no event.
 	// On: KickRequest.
 	EventKickWaiting = "KickWaiting"
-	// EventKickDelayed (Normal or Warning): the restart has waited, or is going to wait, for more than three minutes. The message says
-	// why, and until when. KICK emits the event once for each restart, and not in a dry run.
+	// EventKickDelayed (Normal or Warning): the restart waits for more than three minutes. Emitted once for each restart, and not in a dry
+	// run.
 	// On: Workload.
 	EventKickDelayed = "KickDelayed"
 	// EventKickFailed (Warning): the restart has failed.
@@ -52,10 +52,9 @@ const (
 	// On: Workload.
 	EventStampRemoved = "StampRemoved"
 	// EventSourceFlapping (Warning): a source keeps changing more often than `restart.minInterval`, so KICK waits longer between restarts.
-	// The message names the writers.
 	// On: Workload.
 	EventSourceFlapping = "SourceFlapping"
-	// eventNotification (Normal or Warning): the reason of the Ready condition is set or has changed, for example because a delivery fails.
+	// eventNotification (Normal or Warning): the reason of the Ready condition is set or has changed.
 	// On: KickNotification.
 	eventNotification = "NotificationMoved"
 	// eventPolicy (Normal or Warning): the reason of the Ready condition has changed, or a new policy is stalled.

@@ -20,10 +20,10 @@ const (
 	// On: Workload.
 	EventBudgetsForbidden = "DisruptionBudgetsUnseen"
 	// EventAnnotationIgnored (Warning): an annotation of a managed workload has no effect, for example a malformed entry in
-	// `kick.dev/extra-sources`. The message says what to write.
+	// `kick.dev/extra-sources`.
 	// On: Workload.
 	EventAnnotationIgnored = "AnnotationIgnored"
-	// EventRestartRefused (Warning): the webhook has denied a restart, such as `kubectl rollout restart`. The message names the user.
+	// EventRestartRefused (Warning): the webhook has denied a restart, such as `kubectl rollout restart`.
 	// On: Workload.
 	EventRestartRefused = "RestartRefused"
 	// EventImmutableRecreated (Warning): an immutable source was deleted and created again, so a kubelet may still give Pods the old

@@ -89,9 +89,8 @@ spec:
                       - Manual
                       type: string
                     name:
-                      description: name is the name of the object that changed, in
-                        the namespace of the request. For a manual restart, it is
-                        the name of the user.
+                      description: name is the name of the object that changed, or
+                        of the user for a manual restart.
                       type: string
                   required:
                   - changedAt
@@ -117,9 +116,8 @@ spec:
                   description: proceed is a user's decision to go on without a success.
                   properties:
                     clusterOverride:
-                      description: |-
-                        clusterOverride works like manual.clusterOverride. "kubectl kick proceed --override" sets it if a policy requires it and you have the
-                        permission.
+                      description: clusterOverride works like manual.clusterOverride.
+                        "kubectl kick proceed --override" sets it when needed.
                       type: boolean
                     override:
                       description: override must be true if a ClusterKickPolicy requires
@@ -133,9 +131,8 @@ spec:
                       format: date-time
                       type: string
                     requestedBy:
-                      description: requestedBy is the Kubernetes user name of the
-                        user who made the decision. The webhook rejects any name other
-                        than your own.
+                      description: requestedBy is the Kubernetes user who made the
+                        decision. You can only name yourself.
                       maxLength: 512
                       minLength: 1
                       type: string

@@ -52,9 +52,8 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: |-
-          KickPolicy selects workloads in its namespace that KICK restarts when the content of a Secret or ConfigMap that they use changes. It
-          also defines when those restarts may run.
+        description: KickPolicy selects workloads in its namespace that KICK restarts
+          when the content of a Secret or ConfigMap that they use changes.
         properties:
           apiVersion:
             description: |-
@@ -78,12 +77,12 @@ spec:
             properties:
               adoption:
                 description: |-
-                  adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload, for example when you
-                  create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date.
+                  adoption controls what KICK assumes about running Pods when it first sees a workload, for example when you create the policy. With
+                  Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date.
 
                   With Trust, KICK assumes that the Pods have the content that was written before KICK first saw the workload, unless KICK saw that
-                  change happen. Every later change still triggers a restart, including changes made while KICK is down. Trust applies only if every
-                  policy that manages the workload sets it.
+                  change happen. Later changes trigger a restart, even if KICK is down at the time. Trust applies only if every policy that manages the
+                  workload sets it.
                 enum:
                 - Restart
                 - Trust
@@ -95,8 +94,7 @@ spec:
                 properties:
                   dependencySelector:
                     description: |-
-                      dependencySelector selects the Secrets and ConfigMaps whose changes trigger a restart, by their labels. By default the selector
-                      matches every Secret and ConfigMap that a selected workload uses.
+                      dependencySelector selects the Secrets and ConfigMaps whose changes trigger a restart, by their labels. By default all of them match.
 
                       Example: {matchLabels: {tier: db}}
                     properties:
@@ -153,8 +151,8 @@ spec:
                   generatedSources:
                     description: |-
                       generatedSources controls restarts for a Secret or ConfigMap that has the same controller owner as the workload, for example when a
-                      database operator generates both. Such operators usually reload the configuration themselves. With Follow, the default, KICK restarts
-                      the workload when the object changes. With Ignore, KICK leaves the change to the operator.
+                      database operator generates both. With Follow, the default, KICK restarts the workload. With Ignore, KICK leaves the change to the
+                      operator.
                     enum:
                     - Follow
                     - Ignore
@@ -163,21 +161,18 @@ spec:
                     default: Source
                     description: |-
                       granularity controls which changes of a Secret or ConfigMap trigger a restart. With Source, the default, any change of its content
-                      does. With Key, only changes of the keys that the workload uses do. For example, a workload that reads only the key "password" does
-                      not restart when the key "url" changes.
+                      does. With Key, only changes of the keys that the workload uses do.
 
-                      A workload uses individual keys through secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a mount. With
-                      envFrom, or a volume that is mounted as a whole, it uses every key. For a Secret or ConfigMap with more than 256 keys, any change
-                      triggers a restart.
+                      With envFrom, or a volume without items or subPath, a workload uses every key. For a Secret or ConfigMap with more than 256 keys, any
+                      change triggers a restart.
                     enum:
                     - Source
                     - Key
                     type: string
                   honor:
                     description: |-
-                      honor makes KICK read the annotations of Stakater Reloader or Wave. The policy then manages only the workloads that opt in with those
-                      annotations, and only for the Secrets and ConfigMaps that the annotations cover. The selectors still apply. By default the policy
-                      ignores the annotations of both tools.
+                      honor makes KICK read the annotations of Stakater Reloader or Wave. The policy then manages only the workloads and sources that those
+                      annotations opt in. The selectors still apply.
 
                       Example: [Reloader, Wave]
                     items:
@@ -193,8 +188,8 @@ spec:
                     x-kubernetes-list-type: set
                   kinds:
                     description: |-
-                      kinds lists the kinds of workloads to manage. Defaults to Deployment, StatefulSet and DaemonSet. To manage Argo Rollouts, add Rollout
-                      and install KICK with the Helm chart value argoRollouts.enabled=true.
+                      kinds lists the kinds of workloads to manage. Defaults to Deployment, StatefulSet and DaemonSet. Rollout requires the Helm chart
+                      value argoRollouts.enabled=true.
 
                       Example: [Deployment, Rollout]
                     items:
@@ -211,9 +206,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   reloader:
-                    description: |-
-                      reloader holds the equivalents of Reloader's command-line flags. Set it if you ran Reloader with --auto-reload-all or with custom
-                      annotation names. It requires Reloader in honor.
+                    description: reloader holds the equivalents of Reloader's command-line
+                      flags. It requires Reloader in honor.
                     properties:
                       annotations:
                         additionalProperties:
@@ -235,8 +229,8 @@ spec:
                     type: object
                   secretsStoreCSI:
                     description: |-
-                      secretsStoreCSI controls whether a workload restarts when the Secrets Store CSI driver rotates the files that its Pods mount. To turn
-                      these restarts on, set Follow and install KICK with the Helm chart value secretsStoreCSI.enabled=true. Defaults to Ignore.
+                      secretsStoreCSI controls whether a workload restarts when the Secrets Store CSI driver rotates the files that its Pods mount. Follow
+                      requires the Helm chart value secretsStoreCSI.enabled=true. Defaults to Ignore.
                     enum:
                     - Follow
                     - Ignore
@@ -321,23 +315,22 @@ spec:
               dryRun:
                 default: false
                 description: |-
-                  dryRun shows which workloads KICK would restart, without restarting them. The KickRequest of a workload that needs a restart waits
-                  with the reason DryRun, and continues when you set dryRun to false. Defaults to false.
+                  dryRun shows which workloads KICK would restart, without restarting them. Their KickRequests wait with the reason DryRun. Defaults to
+                  false.
 
-                  If an active policy (neither suspended nor in dry-run mode) selects the same workload, the active policy decides. A policy in dry-run
-                  mode only warns about "kubectl rollout restart", even with guard: Enforce.
+                  If an active policy (neither suspended nor a dry run) selects the same workload, that policy decides. A policy in dry-run mode only
+                  warns about "kubectl rollout restart", even with guard: Enforce.
                 type: boolean
               gitOps:
                 default: {}
-                description: gitOps makes restarts wait for Argo CD or Flux. By default
-                  restarts wait for neither tool.
+                description: gitOps makes restarts wait for Argo CD or Flux.
                 properties:
                   provider:
                     default: None
                     description: |-
                       provider is the GitOps tool that deploys the workloads. With ArgoCD, each workload must belong to exactly one Application. With Flux,
-                      it must belong to exactly one Kustomization or HelmRelease. Auto accepts either tool. This object is the workload's owner, and the
-                      restart of a workload without an owner waits. None, the default, turns the GitOps checks off.
+                      it must belong to exactly one Kustomization or HelmRelease. Auto accepts either tool. Without such an owner, the restart waits. None,
+                      the default, turns these checks off.
                     enum:
                     - None
                     - Auto
@@ -347,21 +340,20 @@ spec:
                   requireReconciled:
                     default: true
                     description: |-
-                      requireReconciled makes restarts wait until the Application, Kustomization or HelmRelease that owns the workload is in sync. If you
-                      set it to false, KICK ignores the sync status, but the sync windows of an Argo CD project still apply. Defaults to true.
+                      requireReconciled makes restarts wait until the workload's owner is in sync. The sync windows of an Argo CD project apply even with
+                      false. Defaults to true.
                     type: boolean
                 type: object
               guard:
                 default: Enforce
                 description: |-
-                  guard controls what the restart webhook does when anyone other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
-                  Pod template of a selected workload, as "kubectl rollout restart" does.
+                  guard controls what the webhook does when anyone other than KICK sets the restartedAt annotation of a selected workload, as "kubectl
+                  rollout restart" does.
 
-                  Enforce, the default, denies the update and explains how to request the restart from KICK. Redirect removes the new annotation from
-                  the update, and KICK restarts the workload on the user's behalf when the policies allow it. Warn allows the update with a warning.
-                  "Off" allows it silently (write the quotes in YAML).
+                  Enforce, the default, denies the update. With Redirect, KICK takes over the restart and runs it when the policies allow it. Warn
+                  allows the update with a warning. "Off" allows it silently (write the quotes in YAML).
 
-                  In every mode you can remove the annotation, or return to the value of an existing revision with "kubectl rollout undo".
+                  Every mode lets you remove the annotation, or run "kubectl rollout undo".
                 enum:
                 - Enforce
                 - Redirect
@@ -376,11 +368,10 @@ spec:
                 properties:
                   canary:
                     description: |-
-                      canary is the number of workloads that restart first when a change affects several workloads. The other workloads restart after these
-                      canaries have succeeded, and keep their old Pods if a canary fails. By default there are no canaries.
+                      canary is the number of workloads that restart first when a change affects several workloads. The others keep their old Pods until
+                      these canaries have succeeded. By default there are no canaries.
 
-                      To choose a canary yourself, give the workload the label kick.dev/canary: "true". Otherwise KICK prefers Deployments with a rolling
-                      update, and then workloads with fewer Pods.
+                      To choose a canary, give the workload the label kick.dev/canary: "true".
 
                       Example: 1
                     format: int32
@@ -389,9 +380,8 @@ spec:
                     type: integer
                   canaryNamespaces:
                     description: |-
-                      canaryNamespaces selects, by their labels, the namespaces from which KICK chooses the canaries for sharedSources. A workload in
-                      another namespace then cannot block or approve a change for the other namespaces. By default a canary can be in any namespace of the
-                      policy.
+                      canaryNamespaces selects, by their labels, the namespaces from which KICK chooses the canaries for sharedSources. By default a canary
+                      can be in any namespace of the policy.
 
                       Example: {matchLabels: {stage: staging}}
                     properties:
@@ -449,7 +439,7 @@ spec:
                     default: 15s
                     description: |-
                       canarySoak is the soak time: how long the new Pods of a canary must stay ready, without a container restart, before the other
-                      workloads restart. Defaults to 15s. With 0s the other workloads restart as soon as the canary's rollout is complete.
+                      workloads restart. Defaults to 15s. Set 0s to wait only for the rollout.
 
                       Example: 2m
                     maxLength: 32
@@ -461,18 +451,18 @@ spec:
                         *)+)$')
                   disruptionBudgets:
                     description: |-
-                      disruptionBudgets controls whether restarts wait for the PodDisruptionBudgets that select the workload's Pods. With Respect, the
-                      default, a restart waits while a budget allows no disruptions because Pods are missing or not ready, and workloads that share a
-                      budget restart one at a time. Ignore turns these checks off, if every policy of the workload sets it.
+                      disruptionBudgets controls whether restarts wait for PodDisruptionBudgets. With Respect, the default, a restart waits while a budget
+                      allows no disruptions because Pods are missing or not ready, and workloads that share a budget restart one at a time. Ignore turns
+                      these checks off, if every policy of the workload sets it.
                     enum:
                     - Respect
                     - Ignore
                     type: string
                   downtime:
                     description: |-
-                      downtime controls whether KICK may restart an Argo Rollout if no Pod would be available during the restart. Argo Rollouts evicts a
-                      Pod before it starts the replacement, so this affects every Rollout with one replica. Refuse, the default, blocks such a restart.
-                      Accept allows it, if every policy that manages the workload sets Accept.
+                      downtime controls whether KICK may restart an Argo Rollout if no Pod would be available during the restart. This affects every
+                      Rollout with one replica. Refuse, the default, blocks such a restart. Accept allows it, if every policy that manages the workload
+                      sets Accept.
                     enum:
                     - Refuse
                     - Accept
@@ -480,8 +470,8 @@ spec:
                   helm:
                     description: |-
                       helm controls whether restarts wait for the Helm release that owns the workload. With Wait, the default, a restart waits until Helm
-                      has applied the manifests of the release. If an upgrade changes a Secret or ConfigMap and fails before it applies the workload, KICK
-                      does not restart for that change. Ignore turns these checks off, if every policy of the workload sets it.
+                      has applied the manifests. A change from a failed upgrade can keep waiting. Ignore turns these checks off, if every policy of the
+                      workload sets it.
                     enum:
                     - Wait
                     - Ignore
@@ -489,8 +479,7 @@ spec:
                   maxConcurrent:
                     description: |-
                       maxConcurrent is the maximum number of this policy's workloads that restart at the same time. A restart counts from when KICK
-                      triggers it until the last old Pod is gone. By default only the cluster-wide limit applies, which is the Helm chart value
-                      maxConcurrentRestarts.
+                      triggers it until the last old Pod is gone. By default only the Helm chart value maxConcurrentRestarts applies.
 
                       Example: 5
                     format: int32
@@ -530,9 +519,8 @@ spec:
                   quietPeriod:
                     default: 5s
                     description: |-
-                      quietPeriod is how long KICK waits after the most recent change before it restarts a workload, so that related changes cause only one
-                      restart. Defaults to 5s. With 0s KICK restarts immediately, and new Pods may get the old content if their kubelet has not yet seen
-                      the change.
+                      quietPeriod is how long KICK waits after the last change, so that related changes cause only one restart. Defaults to 5s. With 0s
+                      KICK restarts immediately, and new Pods may get the old content if their kubelet has not yet seen the change.
 
                       Example: 30s
                     maxLength: 32
@@ -546,8 +534,7 @@ spec:
                     default: 15m
                     description: |-
                       rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After this
-                      time, a restart by KICK is marked as failed, and KICK stops waiting for a rollout that it did not start. A rollout that keeps making
-                      progress has no time limit. Defaults to 15m.
+                      time, a restart by KICK is marked as failed, and KICK stops waiting for a rollout that it did not start. Defaults to 15m.
 
                       Example: 1h
                     maxLength: 32
@@ -581,8 +568,8 @@ spec:
                   expiry:
                     description: |-
                       expiry allows a restart outside the windows of this policy if the TLS certificate that the Pods are using expires within this time.
-                      It applies when the key tls.crt of a Secret or ConfigMap already holds a renewed certificate that expires later. It does not bypass
-                      the windows of other policies or of Argo CD. By default KICK waits for the window, and only warns about the expiry.
+                      The key tls.crt must already hold a renewed certificate. It does not bypass the windows of other policies or of Argo CD. By default
+                      KICK waits for the window, and only warns about the expiry.
 
                       Example: 24h
                     maxLength: 32
@@ -597,8 +584,7 @@ spec:
                       windows lists the periods in which restarts are allowed or denied. Set cron and duration for a recurring window, or from and until
                       for a one-time window.
 
-                      If you list any Allow window, restarts run only while an Allow window is active. If you list only Deny windows, restarts run at any
-                      other time. When both kinds are active, Deny wins.
+                      If you list any Allow window, restarts run only during Allow windows. Deny wins over Allow.
                     items:
                       description: |-
                         Window is a period of time. Set cron and duration for a recurring window, such as a nightly maintenance window. Set from and until for a
@@ -606,10 +592,9 @@ spec:
                       properties:
                         cron:
                           description: |-
-                            cron is when a recurring window starts, as a cron expression with five fields: minute, hour, day of month, month and day of week. If
-                            you restrict both the day of month and the day of week, a day that matches either one counts. Write days of the week as names or as 0
-                            to 7, where both 0 and 7 are Sunday. You can also use @hourly, @daily, @weekly, @monthly and @yearly. The following example starts at
-                            02:00 from Monday to Friday.
+                            cron is when a recurring window starts, as a standard cron expression with five fields. If you restrict both the day of month and the
+                            day of week, a day that matches either one counts. Write days of the week as names or as 0 to 7, where both 0 and 7 are Sunday. You
+                            can also use @hourly, @daily, @weekly, @monthly and @yearly.
 
                             Example: 0 2 * * 1-5
                           maxLength: 256
@@ -649,9 +634,8 @@ spec:
                         timeZone:
                           default: UTC
                           description: |-
-                            timeZone is the IANA time zone for cron, from and until. It is case-insensitive. Defaults to UTC, regardless of the time zone that
-                            KICK runs in. If a daylight saving change skips the start time, the window starts at the end of the skipped period. If a cron start
-                            time occurs twice, the window starts twice.
+                            timeZone is the IANA time zone for cron, from and until. It is case-insensitive. Defaults to UTC. If a daylight saving change skips
+                            the start time, the window starts at the end of the skipped period. If a cron start time occurs twice, the window starts twice.
 
                             Example: Europe/Berlin
                           maxLength: 64
@@ -681,9 +665,8 @@ spec:
               suspend:
                 default: false
                 description: |-
-                  suspend pauses the restarts of this policy. KICK still records changes. KickRequests wait with the reason PolicySuspended, and
-                  continue when you set suspend to false. If another, active policy manages the same workload, that policy can still restart it.
-                  Defaults to false.
+                  suspend pauses the restarts of this policy. KICK still records changes. If another, active policy manages the same workload, that
+                  policy can still restart it. Defaults to false.
                 type: boolean
             required:
             - discovery
@@ -756,9 +739,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               matchedWorkloads:
-                description: |-
-                  matchedWorkloads is the number of workloads that the policy selects. KICK updates the number at most once a minute, so it can be
-                  slightly out of date.
+                description: matchedWorkloads is the number of workloads that the
+                  policy selects. KICK updates the number at most once a minute.
                 format: int32
                 type: integer
               nextOpenings:

@@ -64,9 +64,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KickRequest tracks the restart of one workload: its cause, what it is waiting for, and its result. It is named after the workload, such
-          as deployment-web. KICK creates the request when a Secret or ConfigMap of the workload changes, reuses it for later restarts, and
-          deletes it some time after it has finished.
+          KickRequest tracks the restart of one workload: its cause, what it is waiting for, and its result. KICK creates the request when a Secret
+          or ConfigMap changes, and reuses it for later restarts.
         properties:
           apiVersion:
             description: |-
@@ -137,9 +136,9 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                     type: string
                   requestedBy:
-                    description: |-
-                      requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                      which "kubectl auth whoami" shows.
+                    description: requestedBy is the Kubernetes user who requested
+                      the restart. You can only name yourself, as "kubectl auth whoami"
+                      shows.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -153,9 +152,8 @@ spec:
                   sets this field.
                 properties:
                   clusterOverride:
-                    description: |-
-                      clusterOverride works like manual.clusterOverride. "kubectl kick proceed --override" sets it if a policy requires it and you have the
-                      permission.
+                    description: clusterOverride works like manual.clusterOverride.
+                      "kubectl kick proceed --override" sets it when needed.
                     type: boolean
                   override:
                     description: override must be true if a ClusterKickPolicy requires
@@ -169,9 +167,8 @@ spec:
                     format: date-time
                     type: string
                   requestedBy:
-                    description: requestedBy is the Kubernetes user name of the user
-                      who made the decision. The webhook rejects any name other than
-                      your own.
+                    description: requestedBy is the Kubernetes user who made the decision.
+                      You can only name yourself.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -210,8 +207,7 @@ spec:
                     minLength: 1
                     type: string
                   uid:
-                    description: uid is the metadata.uid of the workload. It distinguishes
-                      the workload from a deleted workload that had the same name.
+                    description: uid is the metadata.uid of the workload.
                     maxLength: 128
                     type: string
                 required:
@@ -290,9 +286,8 @@ spec:
                       - Manual
                       type: string
                     name:
-                      description: name is the name of the object that changed, in
-                        the namespace of the request. For a manual restart, it is
-                        the name of the user.
+                      description: name is the name of the object that changed, or
+                        of the user for a manual restart.
                       type: string
                   required:
                   - changedAt
@@ -345,8 +340,8 @@ spec:
                 type: string
               conditions:
                 description: |-
-                  conditions always contains Ready, Reconciling, Stalled and Restarted. Stalled is True when a problem needs manual action. Restarted
-                  is True after a completed restart, False if the restart failed or was not needed, and Unknown until the request finishes.
+                  conditions always contains Ready, Reconciling, Stalled and Restarted. Restarted is True after a completed restart, False if the
+                  restart failed or was not needed, and Unknown until the request finishes.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -517,8 +512,7 @@ spec:
                           type: string
                         name:
                           description: name is the name of the object that changed,
-                            in the namespace of the request. For a manual restart,
-                            it is the name of the user.
+                            or of the user for a manual restart.
                           type: string
                       required:
                       - changedAt
@@ -590,9 +584,9 @@ spec:
                               pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                               type: string
                             requestedBy:
-                              description: |-
-                                requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                                which "kubectl auth whoami" shows.
+                              description: requestedBy is the Kubernetes user who
+                                requested the restart. You can only name yourself,
+                                as "kubectl auth whoami" shows.
                               maxLength: 512
                               minLength: 1
                               type: string
@@ -604,8 +598,7 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       endedAt:
-                        description: endedAt is when the restart finished with its
-                          result.
+                        description: endedAt is when the restart finished.
                         format: date-time
                         type: string
                       expiry:
@@ -702,9 +695,9 @@ spec:
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                             type: string
                           requestedBy:
-                            description: |-
-                              requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                              which "kubectl auth whoami" shows.
+                            description: requestedBy is the Kubernetes user who requested
+                              the restart. You can only name yourself, as "kubectl
+                              auth whoami" shows.
                             maxLength: 512
                             minLength: 1
                             type: string
@@ -713,9 +706,9 @@ spec:
                         - requestedBy
                         type: object
                       proceeded:
-                        description: |-
-                          proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". Each entry is either a canary that this
-                          restart waited for, or this workload itself.
+                        description: proceeded lists up to four canaries that a user
+                          marked as passed with "kubectl kick proceed". An entry can
+                          be this workload itself.
                         items:
                           description: CanaryPassage records who allowed workloads
                             to restart although their canary had not succeeded.
@@ -790,8 +783,7 @@ spec:
                               type: string
                             name:
                               description: name is the name of the object that changed,
-                                in the namespace of the request. For a manual restart,
-                                it is the name of the user.
+                                or of the user for a manual restart.
                               type: string
                           required:
                           - changedAt
@@ -807,9 +799,7 @@ spec:
                         format: int32
                         type: integer
                       startedAt:
-                        description: startedAt is when KICK triggered the restart
-                          by setting the restartedAt annotation, or spec.restartAt
-                          of an Argo Rollout.
+                        description: startedAt is when KICK triggered the restart.
                         format: date-time
                         type: string
                       waited:
@@ -933,7 +923,7 @@ spec:
                       it.
                     type: string
                   message:
-                    description: message explains in words why the restart is waiting.
+                    description: message explains why the restart is waiting.
                     type: string
                   overridable:
                     description: overridable is true if "kubectl kick restart --override"
@@ -941,21 +931,20 @@ spec:
                     type: boolean
                   policies:
                     description: |-
-                      policies lists the policies that block the restart, as kind/name, such as ClusterKickPolicy/freeze. If a concurrency limit blocks the
-                      restart, the policy is named in message instead.
+                      policies lists the policies that block the restart, as kind/name, such as ClusterKickPolicy/freeze. For a concurrency limit, see
+                      message.
                     items:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
                   reason:
                     description: reason identifies the first check that blocks the
-                      restart, such as OutsideSchedule. The conditions show the same
-                      reason.
+                      restart, such as OutsideSchedule.
                     type: string
                   requeueAt:
                     description: |-
                       requeueAt is the next time at which the schedules of all policies allow a restart. It is an RFC 3339 timestamp in the time zone of
-                      the window that determines it. The field is absent if the restart is not waiting for a known opening time.
+                      the window that determines it. It is absent unless the restart waits for a known opening.
                     type: string
                 required:
                 - reason
@@ -1015,9 +1004,9 @@ spec:
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                             type: string
                           requestedBy:
-                            description: |-
-                              requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                              which "kubectl auth whoami" shows.
+                            description: requestedBy is the Kubernetes user who requested
+                              the restart. You can only name yourself, as "kubectl
+                              auth whoami" shows.
                             maxLength: 512
                             minLength: 1
                             type: string
@@ -1029,7 +1018,7 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     endedAt:
-                      description: endedAt is when the restart finished with its result.
+                      description: endedAt is when the restart finished.
                       format: date-time
                       type: string
                     expiry:
@@ -1126,9 +1115,9 @@ spec:
                           pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                           type: string
                         requestedBy:
-                          description: |-
-                            requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                            which "kubectl auth whoami" shows.
+                          description: requestedBy is the Kubernetes user who requested
+                            the restart. You can only name yourself, as "kubectl auth
+                            whoami" shows.
                           maxLength: 512
                           minLength: 1
                           type: string
@@ -1137,9 +1126,9 @@ spec:
                       - requestedBy
                       type: object
                     proceeded:
-                      description: |-
-                        proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". Each entry is either a canary that this
-                        restart waited for, or this workload itself.
+                      description: proceeded lists up to four canaries that a user
+                        marked as passed with "kubectl kick proceed". An entry can
+                        be this workload itself.
                       items:
                         description: CanaryPassage records who allowed workloads to
                           restart although their canary had not succeeded.
@@ -1213,8 +1202,7 @@ spec:
                             type: string
                           name:
                             description: name is the name of the object that changed,
-                              in the namespace of the request. For a manual restart,
-                              it is the name of the user.
+                              or of the user for a manual restart.
                             type: string
                         required:
                         - changedAt
@@ -1230,9 +1218,7 @@ spec:
                       format: int32
                       type: integer
                     startedAt:
-                      description: startedAt is when KICK triggered the restart by
-                        setting the restartedAt annotation, or spec.restartAt of an
-                        Argo Rollout.
+                      description: startedAt is when KICK triggered the restart.
                       format: date-time
                       type: string
                     waited:
@@ -1308,7 +1294,7 @@ spec:
               phase:
                 description: |-
                   phase summarizes the state of the request. In Succeeded, NoLongerRequired and Failed, the request is finished. A new change or a
-                  manual restart reopens a finished request.
+                  manual restart reopens it.
                 enum:
                 - Pending
                 - WaitingForGate
@@ -1432,9 +1418,9 @@ spec:
                       pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                       type: string
                     requestedBy:
-                      description: |-
-                        requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                        which "kubectl auth whoami" shows.
+                      description: requestedBy is the Kubernetes user who requested
+                        the restart. You can only name yourself, as "kubectl auth
+                        whoami" shows.
                       maxLength: 512
                       minLength: 1
                       type: string

@@ -24,7 +24,7 @@ import (
 const (
 	// failuresLease is the Lease in KICK's namespace whose annotation failuresAnnotation holds the Summary.
 	failuresLease = "kick-failures"
-	// failuresAnnotation (Annotation): summarizes the work that KICK cannot finish, so that the plugin can show it.
+	// failuresAnnotation (Annotation): summarizes the work that KICK cannot finish, for the plugin.
 	// On: Lease `kick-failures` in KICK's namespace.
 	// Set by: KICK.
 	failuresAnnotation = "kick.dev/failures"

@@ -37,8 +37,7 @@ const (
 	// On: Pod template.
 	// Set by: You, through Rancher.
 	RancherAnnotation = "cattle.io/timestamp"
-	// SourcesAnnotation (Annotation): asks KICK which versions of the workload's sources it has read. The value is empty, or names a source
-	// whose ledger record is wanted too. The webhook replaces the value with the response, and nothing is stored.
+	// SourcesAnnotation (Annotation): asks KICK which versions of the workload's sources it has read. Nothing is stored.
 	// On: KickRequest, in a dry run.
 	// Set by: The kubectl plugin.
 	SourcesAnnotation = "kick.dev/sources"

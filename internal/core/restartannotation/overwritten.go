@@ -9,8 +9,7 @@ import (
 	"slices"
 )
 
-// OverwrittenKey (Annotation): holds hashes of the `restartedAt` values that KICK has overwritten, so that KICK recognizes such a value
-// when a manifest writes it back.
+// OverwrittenKey (Annotation): holds hashes of the `restartedAt` values that KICK has overwritten, in case a manifest writes one back.
 // On: Workload.
 // Set by: KICK.
 const OverwrittenKey = "kick.dev/displaced-stamps"

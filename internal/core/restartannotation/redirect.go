@@ -16,8 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// RedirectKey (Annotation): with `guard: Redirect`, stores a redirected restart on the workload until KICK has accepted it. On a
-// KickRequest, it stores the last redirected restart that KICK accepted.
+// RedirectKey (Annotation): with `guard: Redirect`, records a redirected restart.
 // On: Workload, KickRequest.
 // Set by: KICK.
 const RedirectKey = "kick.dev/redirected-restart"

@@ -14,7 +14,7 @@ import (
 )
 
 // ExtraSources (Annotation): declares [sources](selecting.md) that the Pod template does not refer to, such as `secret/license,
-// configmap/flags`. KICK restarts the workload when these sources change too.
+// configmap/flags`.
 // On: Workload or its Pod template.
 // Set by: You.
 const ExtraSources = "kick.dev/extra-sources"

@@ -9,10 +9,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-// ManagedLabel (Label): lets a policy from a [migration](migration.md) select workloads that no existing label distinguishes. The label has
-// no effect unless a `workloadSelector` names it.
+// ManagedLabel (Label): lets a policy from a [migration](migration.md) select workloads that no existing label distinguishes.
 // On: Workload.
-// Set by: You, with a command that `kubectl kick migrate` prints.
+// Set by: You.
 const ManagedLabel = "kick.dev/managed"
 
 // commonKeys are the labels to try for a selector, in order. The first comes from an earlier migration.

@@ -69,9 +69,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KickRequest tracks the restart of one workload: its cause, what it is waiting for, and its result. It is named after the workload, such
-          as deployment-web. KICK creates the request when a Secret or ConfigMap of the workload changes, reuses it for later restarts, and
-          deletes it some time after it has finished.
+          KickRequest tracks the restart of one workload: its cause, what it is waiting for, and its result. KICK creates the request when a Secret
+          or ConfigMap changes, and reuses it for later restarts.
         properties:
           apiVersion:
             description: |-
@@ -142,9 +141,9 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                     type: string
                   requestedBy:
-                    description: |-
-                      requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                      which "kubectl auth whoami" shows.
+                    description: requestedBy is the Kubernetes user who requested
+                      the restart. You can only name yourself, as "kubectl auth whoami"
+                      shows.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -158,9 +157,8 @@ spec:
                   sets this field.
                 properties:
                   clusterOverride:
-                    description: |-
-                      clusterOverride works like manual.clusterOverride. "kubectl kick proceed --override" sets it if a policy requires it and you have the
-                      permission.
+                    description: clusterOverride works like manual.clusterOverride.
+                      "kubectl kick proceed --override" sets it when needed.
                     type: boolean
                   override:
                     description: override must be true if a ClusterKickPolicy requires
@@ -174,9 +172,8 @@ spec:
                     format: date-time
                     type: string
                   requestedBy:
-                    description: requestedBy is the Kubernetes user name of the user
-                      who made the decision. The webhook rejects any name other than
-                      your own.
+                    description: requestedBy is the Kubernetes user who made the decision.
+                      You can only name yourself.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -215,8 +212,7 @@ spec:
                     minLength: 1
                     type: string
                   uid:
-                    description: uid is the metadata.uid of the workload. It distinguishes
-                      the workload from a deleted workload that had the same name.
+                    description: uid is the metadata.uid of the workload.
                     maxLength: 128
                     type: string
                 required:
@@ -295,9 +291,8 @@ spec:
                       - Manual
                       type: string
                     name:
-                      description: name is the name of the object that changed, in
-                        the namespace of the request. For a manual restart, it is
-                        the name of the user.
+                      description: name is the name of the object that changed, or
+                        of the user for a manual restart.
                       type: string
                   required:
                   - changedAt
@@ -350,8 +345,8 @@ spec:
                 type: string
               conditions:
                 description: |-
-                  conditions always contains Ready, Reconciling, Stalled and Restarted. Stalled is True when a problem needs manual action. Restarted
-                  is True after a completed restart, False if the restart failed or was not needed, and Unknown until the request finishes.
+                  conditions always contains Ready, Reconciling, Stalled and Restarted. Restarted is True after a completed restart, False if the
+                  restart failed or was not needed, and Unknown until the request finishes.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -522,8 +517,7 @@ spec:
                           type: string
                         name:
                           description: name is the name of the object that changed,
-                            in the namespace of the request. For a manual restart,
-                            it is the name of the user.
+                            or of the user for a manual restart.
                           type: string
                       required:
                       - changedAt
@@ -595,9 +589,9 @@ spec:
                               pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                               type: string
                             requestedBy:
-                              description: |-
-                                requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                                which "kubectl auth whoami" shows.
+                              description: requestedBy is the Kubernetes user who
+                                requested the restart. You can only name yourself,
+                                as "kubectl auth whoami" shows.
                               maxLength: 512
                               minLength: 1
                               type: string
@@ -609,8 +603,7 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       endedAt:
-                        description: endedAt is when the restart finished with its
-                          result.
+                        description: endedAt is when the restart finished.
                         format: date-time
                         type: string
                       expiry:
@@ -707,9 +700,9 @@ spec:
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                             type: string
                           requestedBy:
-                            description: |-
-                              requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                              which "kubectl auth whoami" shows.
+                            description: requestedBy is the Kubernetes user who requested
+                              the restart. You can only name yourself, as "kubectl
+                              auth whoami" shows.
                             maxLength: 512
                             minLength: 1
                             type: string
@@ -718,9 +711,9 @@ spec:
                         - requestedBy
                         type: object
                       proceeded:
-                        description: |-
-                          proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". Each entry is either a canary that this
-                          restart waited for, or this workload itself.
+                        description: proceeded lists up to four canaries that a user
+                          marked as passed with "kubectl kick proceed". An entry can
+                          be this workload itself.
                         items:
                           description: CanaryPassage records who allowed workloads
                             to restart although their canary had not succeeded.
@@ -795,8 +788,7 @@ spec:
                               type: string
                             name:
                               description: name is the name of the object that changed,
-                                in the namespace of the request. For a manual restart,
-                                it is the name of the user.
+                                or of the user for a manual restart.
                               type: string
                           required:
                           - changedAt
@@ -812,9 +804,7 @@ spec:
                         format: int32
                         type: integer
                       startedAt:
-                        description: startedAt is when KICK triggered the restart
-                          by setting the restartedAt annotation, or spec.restartAt
-                          of an Argo Rollout.
+                        description: startedAt is when KICK triggered the restart.
                         format: date-time
                         type: string
                       waited:
@@ -938,7 +928,7 @@ spec:
                       it.
                     type: string
                   message:
-                    description: message explains in words why the restart is waiting.
+                    description: message explains why the restart is waiting.
                     type: string
                   overridable:
                     description: overridable is true if "kubectl kick restart --override"
@@ -946,21 +936,20 @@ spec:
                     type: boolean
                   policies:
                     description: |-
-                      policies lists the policies that block the restart, as kind/name, such as ClusterKickPolicy/freeze. If a concurrency limit blocks the
-                      restart, the policy is named in message instead.
+                      policies lists the policies that block the restart, as kind/name, such as ClusterKickPolicy/freeze. For a concurrency limit, see
+                      message.
                     items:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
                   reason:
                     description: reason identifies the first check that blocks the
-                      restart, such as OutsideSchedule. The conditions show the same
-                      reason.
+                      restart, such as OutsideSchedule.
                     type: string
                   requeueAt:
                     description: |-
                       requeueAt is the next time at which the schedules of all policies allow a restart. It is an RFC 3339 timestamp in the time zone of
-                      the window that determines it. The field is absent if the restart is not waiting for a known opening time.
+                      the window that determines it. It is absent unless the restart waits for a known opening.
                     type: string
                 required:
                 - reason
@@ -1020,9 +1009,9 @@ spec:
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                             type: string
                           requestedBy:
-                            description: |-
-                              requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                              which "kubectl auth whoami" shows.
+                            description: requestedBy is the Kubernetes user who requested
+                              the restart. You can only name yourself, as "kubectl
+                              auth whoami" shows.
                             maxLength: 512
                             minLength: 1
                             type: string
@@ -1034,7 +1023,7 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     endedAt:
-                      description: endedAt is when the restart finished with its result.
+                      description: endedAt is when the restart finished.
                       format: date-time
                       type: string
                     expiry:
@@ -1131,9 +1120,9 @@ spec:
                           pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                           type: string
                         requestedBy:
-                          description: |-
-                            requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                            which "kubectl auth whoami" shows.
+                          description: requestedBy is the Kubernetes user who requested
+                            the restart. You can only name yourself, as "kubectl auth
+                            whoami" shows.
                           maxLength: 512
                           minLength: 1
                           type: string
@@ -1142,9 +1131,9 @@ spec:
                       - requestedBy
                       type: object
                     proceeded:
-                      description: |-
-                        proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". Each entry is either a canary that this
-                        restart waited for, or this workload itself.
+                      description: proceeded lists up to four canaries that a user
+                        marked as passed with "kubectl kick proceed". An entry can
+                        be this workload itself.
                       items:
                         description: CanaryPassage records who allowed workloads to
                           restart although their canary had not succeeded.
@@ -1218,8 +1207,7 @@ spec:
                             type: string
                           name:
                             description: name is the name of the object that changed,
-                              in the namespace of the request. For a manual restart,
-                              it is the name of the user.
+                              or of the user for a manual restart.
                             type: string
                         required:
                         - changedAt
@@ -1235,9 +1223,7 @@ spec:
                       format: int32
                       type: integer
                     startedAt:
-                      description: startedAt is when KICK triggered the restart by
-                        setting the restartedAt annotation, or spec.restartAt of an
-                        Argo Rollout.
+                      description: startedAt is when KICK triggered the restart.
                       format: date-time
                       type: string
                     waited:
@@ -1313,7 +1299,7 @@ spec:
               phase:
                 description: |-
                   phase summarizes the state of the request. In Succeeded, NoLongerRequired and Failed, the request is finished. A new change or a
-                  manual restart reopens a finished request.
+                  manual restart reopens it.
                 enum:
                 - Pending
                 - WaitingForGate
@@ -1437,9 +1423,9 @@ spec:
                       pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                       type: string
                     requestedBy:
-                      description: |-
-                        requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
-                        which "kubectl auth whoami" shows.
+                      description: requestedBy is the Kubernetes user who requested
+                        the restart. You can only name yourself, as "kubectl auth
+                        whoami" shows.
                       maxLength: 512
                       minLength: 1
                       type: string
