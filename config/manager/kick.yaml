@@ -345,6 +345,9 @@ rules:
 - apiGroups: [kick.dev]
   resources: [kickrequests]
   verbs: [create, delete, deletecollection, patch, update]
+- apiGroups: [argoproj.io]
+  resources: [rollouts]
+  verbs: [get, list, watch]
 
 ---
 # Source: kick/templates/userroles.yaml

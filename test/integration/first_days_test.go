@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"fmt"
 	"os"
 	"time"
 
@@ -61,5 +62,24 @@ var _ = Describe("A team that is new to KICK", func() {
 		change(ctx, source, func(s *corev1.Secret) { s.Finalizers = nil })
 		change(ctx, w, func(d *appsv1.Deployment) { d.Finalizers = nil })
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Finalizers = nil })
+	}, NodeTimeout(pollTimeout))
+})
+
+var _ = Describe("A plugin that is newer than the CRD", Serial, func() {
+	It("names the CRD, and does not drop an override", func(ctx SpecContext) {
+		namespace, _, w := adoptedWeb(ctx)
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
+		const crd, manual = "crd/kickrequests.kick.dev", "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/manual"
+		original := kubectl(ctx, "get", crd, "-o", "jsonpath={.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.manual}")
+		patch := func(ctx SpecContext, operations string) { kubectl(ctx, "patch", crd, "--type=json", "-p", operations) }
+		restart := []string{"restart", "deployment/web", "-n", namespace, "--override", "--override-suspend", "--dry-run"}
+		DeferCleanup(func(ctx SpecContext) {
+			patch(ctx, fmt.Sprintf(`[{"op": "replace", "path": %q, "value": %s}]`, manual, original))
+			Eventually(func() string { return stderrOf(ctx, restart...) }).WithContext(ctx).ShouldNot(ContainSubstring("unknown field"))
+		})
+		patch(ctx, fmt.Sprintf(`[{"op": "remove", "path": "%s/properties/overrideSuspend"}]`, manual))
+		Eventually(func() string { return stderrOf(ctx, restart...) }).WithContext(ctx).
+			Should(And(ContainSubstring("overrideSuspend"), ContainSubstring("the CRD kickrequests.kick.dev is older than this plugin")))
+		expectRestarts(ctx, 0, w)
 	}, NodeTimeout(pollTimeout))
 })

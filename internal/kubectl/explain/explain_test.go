@@ -130,6 +130,16 @@ var situations = map[string]struct {
 		in.Facts.Pods[0].GracePeriodStart = at(590)
 		in.Facts.Pods[0].GracePeriodEnd = at(620)
 	}, withRequest), explain.ActionWait, "shutting down"},
+	"only-ignored": {situation(func(in *explain.Input) {
+		in.Facts.References = in.Facts.References[1:]
+		in.Facts.Changes = nil
+		in.SourceStates[db] = explain.SourceState{Status: explain.Ignored, Detail: "has the label kick.dev/ignore"}
+	}), explain.ActionNothing, "shop is not restarted for secret/db, which has the label kick.dev/ignore\n"},
+	"only-missing": {situation(func(in *explain.Input) {
+		in.Facts.Changes = nil
+		in.Facts.Missing = []string{"secret/db"}
+	}), explain.ActionNothing, "new Pods cannot start without secret/db"},
+	"no-replicas": {situation(func(in *explain.Input) { in.Facts.Pods = nil }), explain.ActionNothing, "the workload has no Pods"},
 	"by-revision": {situation(func(in *explain.Input) {
 		in.Facts.Revision.CreatedAt = at(5)
 		in.Facts.Pods = in.Facts.Pods[1:]

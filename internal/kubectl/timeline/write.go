@@ -154,7 +154,7 @@ func (l placedLane) draw(d *picture.Drawing, a axis, zone *time.Location) {
 }
 
 func (i Item) draw(d *picture.Drawing, a axis, y float64, zone *time.Location) {
-	tip := fmt.Sprintf("%s %s: %s", i.From.In(zone).Format(timeFormat), i.Kind, i.Text)
+	tip := fmt.Sprintf("%s %s: %s", i.From.In(zone).Format(timeFormat), i.Kind.label(), i.Text)
 	x := a.x(i.From)
 	switch i.Kind {
 	case Wait:
@@ -209,7 +209,7 @@ func (t Timeline) WriteHTML(out io.Writer) error {
 	for _, lane := range t.Lanes {
 		for _, item := range lane.Items {
 			page.Rows = append(page.Rows, []string{
-				lane.Namespace, lane.Workload, item.From.In(t.location()).Format(timeFormat), string(item.Kind), item.length(), item.Text,
+				lane.Namespace, lane.Workload, item.From.In(t.location()).Format(timeFormat), item.Kind.label(), item.length(), item.Text,
 			})
 		}
 	}
