@@ -115,7 +115,7 @@ type Rollout struct {
 	// +optional
 	Before *Health `json:"before,omitempty"`
 
-	// lastSeen is the last spec of the workload in which KICK has seen stamp. It shows what else a write that removes the stamp has changed.
+	// lastSeen is the last spec of the workload that had stamp. It shows what else a write that removes the stamp has changed.
 	//
 	// +optional
 	LastSeen *SpecVersion `json:"lastSeen,omitempty"`

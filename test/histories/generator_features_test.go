@@ -42,7 +42,7 @@ func (g *generator) addFlux(*rapid.T) {
 func (g *generator) addHelm(t *rapid.T) {
 	owned := slices.DeleteFunc(g.c.sortedWorkloads(), func(w *workload) bool { return w.key.namespace() != namespace || w.isArgoRollout() })
 	g.c.installChart(map[sourceref.Source]bool{db: oneIn(t, "Secret is a hook", 4), cfg: oneIn(t, "ConfigMap is a hook", 4)}, owned...)
-	g.actions = append(g.actions, g.upgrade, g.upgrade)
+	g.addAction(2, g.upgrade)
 }
 
 // upgrade runs helm upgrade with new content, new images or both. A rollback is a revert, and so a hazard.
@@ -94,7 +94,7 @@ func (g *generator) addStrategies(t *rapid.T) {
 		})
 		w.store()
 	}
-	g.actions = append(g.actions, g.followAdvice, g.followAdvice)
+	g.addAction(2, g.followAdvice)
 }
 
 func (g *generator) addJobs(*rapid.T) {
@@ -127,5 +127,5 @@ func (g *generator) addCopies(t *rapid.T) {
 			}
 		}
 	}
-	g.actions = append(g.actions, replicate, replicate, replicate)
+	g.addAction(3, replicate)
 }

@@ -117,12 +117,16 @@ func (g *generator) commonActions() []action {
 		g.writePolicy, g.denyRestarts, g.replaceManager, g.slowCall, g.breakWatches, g.deployBetweenWrites, g.applyOldPlan, g.exhaustNodes,
 	}
 	if g.hostile {
-		actions = append(actions, g.injectHazard, g.injectHazard)
+		actions = append(actions, slices.Repeat([]action{g.injectHazard}, 2)...)
 	}
 	if slices.Contains(g.kinds, v1alpha1.ArgoRollout) {
 		actions = append(actions, g.promoteOrAbort, g.followAdvice)
 	}
 	return actions
+}
+
+func (g *generator) addAction(weight int, added action) {
+	g.actions = append(g.actions, slices.Repeat([]action{added}, weight)...)
 }
 
 func (g *generator) source(t *rapid.T) sourceref.Source {

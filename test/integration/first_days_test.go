@@ -65,7 +65,7 @@ var _ = Describe("A team that is new to KICK", func() {
 	}, NodeTimeout(pollTimeout))
 })
 
-var _ = Describe("A plugin that is newer than the CRD", Serial, func() {
+var _ = Describe("A plugin that is newer than the CRD", func() {
 	It("names the CRD, and does not drop an override", func(ctx SpecContext) {
 		namespace, _, w := adoptedWeb(ctx)
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })

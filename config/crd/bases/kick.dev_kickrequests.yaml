@@ -833,9 +833,9 @@ spec:
                       removed it.
                     type: boolean
                   lastSeen:
-                    description: lastSeen is the last spec of the workload in which
-                      KICK has seen stamp. It shows what else a write that removes
-                      the stamp has changed.
+                    description: lastSeen is the last spec of the workload that had
+                      stamp. It shows what else a write that removes the stamp has
+                      changed.
                     properties:
                       generation:
                         description: generation is the workload's metadata.generation.

@@ -91,7 +91,8 @@ func (g *Gathering) consumersOfCopy(
 		return shared, err
 	}
 	shared, err = g.sharedSource(ctx, key, &peerLookup{policies, requests, map[workload.Key][]sourceref.Reference{}})
-	shared.Consumers = slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Policy.Names(), p.Name) })
+	unselected := func(c canary.Consumer) bool { return !slices.Contains(c.Policy.Names(), p.Name) }
+	shared.Consumers = slices.DeleteFunc(shared.Consumers, unselected)
 	if errors.Is(err, workload.ErrWorkloadChanged) {
 		return shared, nil // The record of a deleted source stays for a while.
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 )
 
-// trialsSuffix ends the name of the ledger that holds the trials of a namespace. Only KICK can write there, so no editor can erase a failure.
+// trialsSuffix ends the name of the ledger that holds the trials of a namespace. No editor can erase a failure there.
 const trialsSuffix = ".canaries"
 
 // storedTrials is the ledger of a namespace's trials.

@@ -57,13 +57,15 @@ func (p Peer) withResult(trials Trials, input Input) Peer {
 func (s SourceConsumers) lostCanaries(change time.Time, input Input) (peers []Peer) {
 	for _, trial := range s.Trials {
 		id := ID{Namespace: s.Namespace, Kind: trial.Kind, Name: trial.Name}
-		if !trial.Change.ChangedAt.Time.Equal(change) || !trial.Troubled || slices.ContainsFunc(s.Trials.By(id).Since(change), input.accepts) {
+		failed := trial.Troubled && trial.Change.ChangedAt.Time.Equal(change)
+		if !failed || slices.ContainsFunc(s.Trials.By(id).Since(change), input.accepts) {
 			continue
 		}
 		provesChange := func(other v1alpha1.Trial) bool {
 			return other.Result == v1alpha1.TrialPassed && other.Stamp == "" && other.Change.ChangedAt.Time.Equal(change)
 		}
-		if !slices.ContainsFunc(s.Consumers, func(c Consumer) bool { return c.ID == id || slices.ContainsFunc(s.Trials.By(c.ID), provesChange) }) {
+		replacesIt := func(c Consumer) bool { return c.ID == id || slices.ContainsFunc(s.Trials.By(c.ID), provesChange) }
+		if !slices.ContainsFunc(s.Consumers, replacesIt) {
 			peers = append(peers, Peer{ID: id, State: Failed, RestartedAt: trial.StartedAt.Time, NoRequest: true})
 		}
 	}

@@ -57,8 +57,8 @@ func checkCanaries(input Input) *Block {
 			block.Message += " --override"
 		}
 	case first.Crashing:
-		block.Message = fmt.Sprintf("waiting for %s, whose new Pods have crashed or are blocked after the change to %s; fix %[2]s if it is the cause",
-			name, source)
+		block.Message = fmt.Sprintf("waiting for %s, whose new Pods have crashed or are blocked after the change to %s; "+
+			"fix %[2]s if it is the cause", name, source)
 	default:
 		block.Message = fmt.Sprintf("waiting for %s to restart successfully with the change to %s%s", name, source, why)
 	}

@@ -51,7 +51,8 @@ const (
 
 // blockerMessage says why the rollout cannot continue, and what to do. It advises no undo of KICK's own restart, which would end it.
 func (d decision) blockerMessage() string {
-	switch blocker, state := d.Blocker, rolloutMessage(d.facts); {
+	state := rolloutMessage(d.facts)
+	switch blocker := d.Blocker; {
 	case blocker.Pod != "":
 		return fmt.Sprintf(blockedByPodFormat, blocker.Pod, state)
 	case blocker.StillDown != "":

@@ -38,18 +38,12 @@ var adviceByReason = map[string]string{
 func answerOf(in Input, r Report) Answer {
 	d := r.Decision
 	cause := r.cause()
-	why := strings.TrimPrefix(cause+"; "+d.Message, "; ")
-	if d.Reason == v1alpha1.ReasonPodsCrashing || d.Reason == v1alpha1.ReasonRolloutBlocked {
-		why = d.Message // That old Pods are left goes without saying, and would bury the cause.
-	}
+	why := withCause(cause, d)
 	if i := slices.IndexFunc(r.Gate, func(check GateCheck) bool { return check.Reason == d.Reason }); i >= 0 {
 		why = r.Gate[i].until(why)
 	}
 	withReason := func(state, toDo string) Answer {
-		toDo = cmp.Or(adviceByReason[d.Reason], toDo)
-		if d.Reason == v1alpha1.ReasonCanaryFailed && strings.Contains(why, "kubectl kick proceed") {
-			toDo += ", or continue anyway with: kubectl kick proceed WORKLOAD"
-		}
+		toDo = cmp.Or(adviceFor(d), toDo)
 		if r.emergencyAdvice != "" && strings.Contains(why, r.emergencyAdvice) {
 			why = strings.Replace(why, "; "+r.emergencyAdvice, "", 1)
 			if d.Reason == v1alpha1.ReasonOutsideSchedule {
@@ -95,6 +89,22 @@ func answerOf(in Input, r Report) Answer {
 	default:
 		return withReason("is waiting", wait)
 	}
+}
+
+// adviceFor is empty if the reason has no advice of its own.
+func adviceFor(d Decision) string {
+	if d.Reason == v1alpha1.ReasonCanaryFailed && strings.Contains(d.Message, "kubectl kick proceed") {
+		return adviceByReason[d.Reason] + ", or continue anyway with: kubectl kick proceed WORKLOAD"
+	}
+	return adviceByReason[d.Reason]
+}
+
+// withCause puts the changes before the message, unless they would bury what is wrong with a rollout.
+func withCause(cause string, d Decision) string {
+	if cause == "" || d.Reason == v1alpha1.ReasonPodsCrashing || d.Reason == v1alpha1.ReasonRolloutBlocked {
+		return d.Message
+	}
+	return cause + "; " + d.Message
 }
 
 func isStalled(in Input, d Decision) bool {

@@ -36,6 +36,11 @@ func (c *oldValueCheck) run(ctx context.Context, cluster *connection.Cluster) (*
 // change may have the value too. The wait for the named source has its own rules for that.
 func (p *sourceProgress) addOldValue(search *scan.Report, named sourceref.Source) {
 	p.searched = true
+	for _, warning := range search.Warnings { // A misspelt declaration may hide Pods that have the old value.
+		if !slices.Contains(p.caveats, warning) {
+			p.caveats = append(p.caveats, warning)
+		}
+	}
 	var lines []string
 	for _, place := range search.OldValue {
 		lines = append(lines, place.Message())

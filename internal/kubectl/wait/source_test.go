@@ -125,3 +125,11 @@ func TestAStrictWaitFailsForEveryDoubtAboutTheValue(t *testing.T) {
 		}
 	}
 }
+
+func TestAMisspeltDeclarationWeakensTheSearchForAnOldValue(t *testing.T) {
+	p := sourceProgress{caveats: []string{"known"}}
+	p.addOldValue(&scan.Report{Warnings: []string{"known", "deployment/web in shop: a typo"}}, sourceref.Source{})
+	if len(p.caveats) != 2 {
+		t.Errorf("the caveats are %q", p.caveats)
+	}
+}
