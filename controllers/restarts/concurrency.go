@@ -71,9 +71,10 @@ func (l *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyCla
 	return l.grant(key, claim)
 }
 
-// acquireAfterRollout is acquire for a workload whose rollout is complete. A slot that it still holds does not entitle it to the next
-// restart: a failed rollout that recovers gets its slot back even if the limit is reached.
-func (l *concurrencyLimiter) acquireAfterRollout(key workload.Key, claim gate.ConcurrencyClaim) string {
+// acquireAnew is acquire for a workload that may not be in a rollout of KICK's. A slot that it holds does not entitle it to the next
+// restart, because it may have got that slot beyond the limit: its failed rollout has recovered, or a new leader has taken a deploy for a
+// restart.
+func (l *concurrencyLimiter) acquireAnew(key workload.Key, claim gate.ConcurrencyClaim) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if held := l.slots[key]; held.started {

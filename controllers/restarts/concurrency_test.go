@@ -256,7 +256,7 @@ func TestARolloutThatRecoversBeyondTheLimitWaitsWithItsNextRestart(t *testing.T)
 	if reached := limiter.acquire(running, claimWithLimit(1)); reached != "" {
 		t.Errorf("a fix for the running rollout waits: %s", reached)
 	}
-	if limiter.acquireAfterRollout(recovered, claimWithLimit(1)) == "" {
+	if limiter.acquireAnew(recovered, claimWithLimit(1)) == "" {
 		t.Error("the next restart begins beside the running rollout")
 	}
 	limiter.update(recovered, claimWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))

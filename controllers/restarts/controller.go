@@ -299,8 +299,8 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 	g := r.gathering
 	g.Requests = r.peerRequest
 	g.CheckConcurrency = func(context.Context) (string, error) {
-		if g.Facts.Rollout.Complete {
-			return r.limiter.acquireAfterRollout(g.Workload.Key, step.Claim), nil
+		if g.Facts.Rollout.Complete || !follows(&kickRequest.Status, g.Workload) {
+			return r.limiter.acquireAnew(g.Workload.Key, step.Claim), nil
 		}
 		return r.limiter.acquire(g.Workload.Key, step.Claim), nil
 	}

@@ -112,6 +112,7 @@ func (g *generator) addCopies(t *rapid.T) {
 		g.fixed.Restart.CanaryNamespaces = &metav1.LabelSelector{MatchLabels: map[string]string{"name": namespace}}
 	}
 	g.fixed.Restart.SharedSources = []string{"secret/db"}
+	g.c.kubeletLag = 0 // A canary would pass with old content. The trace has that hazard only for the canary's own copy.
 	replicate := func(t *rapid.T) func() {
 		order := rapid.Permutation(g.namespaces).Draw(t, "order")
 		if staged { // The very first copy would get a canary of its own.

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
@@ -161,4 +163,28 @@ func TestALaggingLeaderDoesNotKeepCreatingTheRequestOfADeletedWorkload(t *testin
 		s.c.advance(time.Hour) // The simulation fails if a manager never comes to rest.
 		s.expectRestarts(0)
 	}
+}
+
+func TestADeployThatANewLeaderTakesForARestartEntitlesToNoPlace(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.c.restartLimit = 1
+	other := s.c.create(workloadKey{v1alpha1.Deployment, "other"}, workloadSpec{replicas: 3}, fastTiming)
+	leader := s.startLeader()
+	s.c.advance(time.Minute)
+	s.rotate("2")
+	s.c.advance(time.Minute)
+	s.w.deleteRequest()
+	other.timing.startup = time.Minute
+	other.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "bob"})
+	s.c.advance(5 * time.Second)
+	s.w.timing.startup = time.Minute
+	s.deployImage(false)
+	leader.stop()
+	s.startLeader()
+	s.c.advance(5 * time.Second)
+	s.askForRestart()
+	s.c.advance(time.Minute)
+	s.expectRestarts(3)
+	s.c.advance(time.Hour)
+	s.expectRestarts(4)
 }

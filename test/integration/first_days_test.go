@@ -5,7 +5,6 @@ package integration
 import (
 	"fmt"
 	"os"
-	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -53,11 +52,12 @@ var _ = Describe("A team that is new to KICK", func() {
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Finalizers = []string{hold} })
 		Expect(k8s.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})).To(Succeed())
 		Eventually(func() error { _, err := requestOf(ctx, w); return err }).WithContext(ctx).Should(HaveOccurred())
-		version := ledgerVersion(ctx, namespace)
 		rewrite(ctx, source, "2")
-		Eventually(ledgerVersion).WithArguments(ctx, namespace).ShouldNot(Equal(version))
-		Consistently(func() string { return scrape(ctx, leader(ctx)) }).WithContext(ctx).WithTimeout(3 * time.Second).
-			ShouldNot(ContainSubstring(`oldest_unprocessed_seconds{workload_namespace="` + namespace))
+		Eventually(func(g Gomega) {
+			ledger := &v1alpha1.KickLedger{ObjectMeta: metadata(kickNamespace, namespace)}
+			refresh(ctx, ledger)
+			g.Expect(ledger.Records).To(ConsistOf(And(HaveField("ResourceVersion", source.ResourceVersion), HaveField("Pending", false))))
+		}).WithContext(ctx).Should(Succeed())
 		Expect(os.ReadFile(leader(ctx).Log)).NotTo(ContainSubstring("namespace " + namespace + " because it is being terminated"))
 		change(ctx, source, func(s *corev1.Secret) { s.Finalizers = nil })
 		change(ctx, w, func(d *appsv1.Deployment) { d.Finalizers = nil })

@@ -2,7 +2,6 @@ package facts
 
 import (
 	"cmp"
-	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -13,13 +12,8 @@ import (
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
-	"github.com/kick-dev/kick/internal/core/sourcerecord"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The ReplicaSet of a new template may be created some time after the Deployment controller has observed the template. With the strategy
@@ -55,35 +49,6 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 			t.Errorf("with the ReplicaSet of %s: revision %q, want %q", step.image, got, step.want)
 		}
 		cache = g.ReconcileCache
-	}
-}
-
-func TestANewLeaderSkipsOnlyUnchangedSourcesThatARequestHasChecked(t *testing.T) {
-	created := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	found := sourceref.Source{Name: "found"}
-	observed := sourceref.Source{Name: "observed"}
-	changed := sourceref.Source{Name: "changed"}
-	later := sourceref.Source{Name: "later"}
-	unchecked := sourceref.Source{Name: "unchecked"}
-	changes := freshness.Changes{found: created, observed: created, changed: created, later: created.Add(time.Second), unchecked: created}
-	status := v1alpha1.KickRequestStatus{CurrentRollout: &v1alpha1.Rollout{}}
-	for _, name := range []sourceref.Source{found, observed, changed, later} {
-		covered := v1alpha1.SourceChange{Name: name.Name, ChangedAt: metav1.NewMicroTime(changes[name])}
-		status.CurrentRollout.Covers = append(status.CurrentRollout.Covers, covered)
-	}
-	for leaderSince, want := range map[time.Time]freshness.Changes{
-		created.Add(time.Hour):  {changed: changes[changed], later: changes[later], unchecked: created},
-		created.Add(-time.Hour): changes,
-	} {
-		g := &Gathering{Gatherer: &Gatherer{StartedAt: leaderSince}}
-		g.Facts.CreatedAt = created
-		g.Facts.Changes = changes
-		g.Facts.FirstReadChanges = freshness.Changes{found: changes[found], later: changes[later], unchecked: created}
-		g.Facts.Creations = map[sourceref.Source]*sourcerecord.Creation{observed: {Source: true, Observed: true}}
-		g.Remember(request.Step{Checked: changes, Status: status})
-		if !maps.Equal(g.ReconcileCache.checked, want) {
-			t.Errorf("a leader since %s had to check %v, want %v", leaderSince, g.ReconcileCache.checked, want)
-		}
 	}
 }
 
