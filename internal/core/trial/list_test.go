@@ -10,6 +10,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/trial"
 )
 
@@ -36,5 +37,17 @@ func TestReplacingTrialsByTheSameOnesKeepsTheOrder(t *testing.T) {
 	sameName := func(x, y v1alpha1.Trial) bool { return x.Name == y.Name }
 	if got := trial.Replace(all, canary.ID{Name: "a"}, all[:1]); !slices.EqualFunc(got, all, sameName) {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestADeniedRestartIsNoTrialToMigrate(t *testing.T) {
+	for reason, want := range map[string]int{v1alpha1.ReasonStamping: 1, v1alpha1.ReasonRestartDenied: 0} {
+		r := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
+			Phase: v1alpha1.PhaseExecuting, Conditions: requeststatus.Conditions(v1alpha1.PhaseExecuting, reason, 0),
+			CurrentRollout: &v1alpha1.Rollout{Draft: &v1alpha1.RestartRecord{Sources: []v1alpha1.SourceChange{{Name: "db"}}}},
+		}}
+		if got := trial.Migrate(nil, []*v1alpha1.KickRequest{r}); len(got) != want {
+			t.Errorf("%s: got %+v", reason, got)
+		}
 	}
 }
