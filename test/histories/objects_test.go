@@ -42,7 +42,7 @@ func (w *workload) object() client.Object {
 	if w.scaledBy != "" {
 		meta.ManagedFields = append(meta.ManagedFields, metav1.ManagedFieldsEntry{
 			Manager: w.scaledBy, Operation: metav1.ManagedFieldsOperationUpdate, Time: new(inSeconds(w.scaledAt)),
-			FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{},"f:template":{"f:spec":{}}}}`),
+			FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{}}}`),
 		})
 	}
 	switch w.key.kind {

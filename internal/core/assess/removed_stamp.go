@@ -71,7 +71,7 @@ func scaledByRemover(in *input) bool {
 	}
 	return slices.ContainsFunc(in.facts.Writes, func(write rollout.ManagerWrite) bool {
 		canUndo := strings.HasPrefix(write.Manager, "helm") || strings.HasPrefix(write.Manager, "kubectl")
-		return write.OwnsTemplate && write.OwnsReplicas && write.At.After(in.Restart.StartedAt.Time) && !canUndo
+		return write.OwnsReplicas && write.At.After(in.Restart.StartedAt.Time) && !canUndo
 	})
 }
 

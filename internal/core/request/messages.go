@@ -17,8 +17,8 @@ import (
 const (
 	stampRemovedFormat         = "%s, and KICK sets it again if Pods are still stale; %s"
 	stampRemovedTooOftenFormat = "%s %d times, so KICK has stopped trying; %s"
-	rolledBackFormat           = "the restart was rolled back before it finished, so some Pods are still stale; " +
-		"KICK tries again at the next change, or when you run kubectl kick restart; %s"
+	rolledBackFormat           = "the restart was rolled back before it finished, by kubectl rollout undo or a tool, " +
+		"so some Pods were left stale; KICK tries again at the next change, or when you run kubectl kick restart; %s"
 )
 
 // Messages about the Pods of an incomplete rollout. Each says what is the case, has a placeholder for the state of that rollout, and ends
@@ -82,7 +82,7 @@ const soakCannotStartFormat = "the old Pod %s of this canary is still terminatin
 // workload.
 const deployToolAdvice = "if a deployment tool removed the restartedAt annotation, stop the tool from replacing the workload " +
 	"(Replace=true, force) and remove any empty annotations: key from the Pod template in the manifest; if that does not help, " +
-	"configure the tool to ignore the annotation (Argo CD: ignoreDifferences)"
+	"configure the tool to ignore the annotation (Argo CD: ignoreDifferences, Terraform: ignore_changes)"
 
 // operatorAdviceFormat is for a workload whose manifest an operator writes.
 const operatorAdviceFormat = "%s owns the workload, and its operator may reset the Pod template; " +
