@@ -33,6 +33,9 @@ type requestList struct {
 // writeRequests prints a KickRequestList as JSON or YAML.
 func writeRequests(s *session.Session, format string, requests []v1alpha1.KickRequest) error {
 	list := requestList{Warnings: session.HealthWarnings(s.HealthAtStart)}
+	if s.HealthAtStart.NotPermitted { // The text has no such warning, because it checks the Pods instead.
+		list.Warnings = append(list.Warnings, "you may not ask KICK whether it does all its work; to check the Pods, run: kubectl kick scan")
+	}
 	list.TypeMeta = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
 	list.Items = make([]v1alpha1.KickRequest, len(requests))
 	for i := range requests {

@@ -41,6 +41,7 @@ func TestVersionPrintsJSON(t *testing.T) {
 func TestAnEmptyListSaysWhyItMayLackRestarts(t *testing.T) {
 	for want, found := range map[string]connection.Health{
 		"exceeded quota":  {Failures: health.Summary{Failures: []health.Failure{{Namespace: "shop", Message: "exceeded quota"}}}},
+		"may not ask":     {NotPermitted: true},
 		"is not running":  {NotRunning: "it has no leader"},
 		"does not answer": {Unknown: "its webhook does not answer"},
 	} {

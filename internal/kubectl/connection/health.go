@@ -18,8 +18,10 @@ type Health struct {
 	NotRunning string
 	// Failures is the work that the running KICK cannot finish.
 	Failures health.Summary
-	// Unknown says why Failures may be incomplete, empty if the answer is complete or the user may not ask at all.
+	// Unknown says why Failures may be incomplete, empty if the answer is complete or the user may not ask.
 	Unknown string
+	// NotPermitted is true if the user may not ask for the failures. That is normal for the role view.
+	NotPermitted bool
 }
 
 const noLeader = "it has no leader"
@@ -41,7 +43,8 @@ func (c *Cluster) Health(ctx context.Context, namespaces ...string) Health {
 	}
 	var found Health
 	for _, namespace := range namespaces {
-		answer, _ := c.AskForHealth(ctx, cmp.Or(namespace, c.Namespace))
+		answer, asked := c.AskForHealth(ctx, cmp.Or(namespace, c.Namespace))
+		found.NotPermitted = found.NotPermitted || !asked
 		if answer.NotRunning != "" {
 			return answer
 		}

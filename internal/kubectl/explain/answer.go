@@ -91,6 +91,19 @@ func answerOf(in Input, r Report) Answer {
 	}
 }
 
+// answerIfAllIgnored is the zero Answer unless KICK has nothing to do because the workload's sources are ignored.
+func answerIfAllIgnored(in Input, r Report) Answer {
+	i := slices.IndexFunc(r.Sources, func(s Source) bool { return s.Status == Ignored })
+	mayCount := slices.ContainsFunc(r.Sources, func(s Source) bool { return followedColumn[s.Status] != "no" })
+	idle := r.Decision.Action == ActionNothing || in.Request == nil
+	if i < 0 || mayCount || !idle || len(r.Policies) == 0 {
+		return Answer{}
+	}
+	return Answer{"is not restarted for " + r.Sources[i].DisplayName() + ", which " + r.Sources[i].Detail,
+		"KICK follows none of the workload's Secrets and ConfigMaps",
+		"undo that if KICK should restart it; to check each Pod, run: kubectl kick scan -o wide -n " + r.Namespace}
+}
+
 // adviceFor is empty if the reason has no advice of its own.
 func adviceFor(d Decision) string {
 	if d.Reason == v1alpha1.ReasonCanaryFailed && strings.Contains(d.Message, "kubectl kick proceed") {
@@ -133,7 +146,6 @@ func answerWithoutRestart(in Input, r Report) Answer {
 	const scan = "to check each Pod, run: kubectl kick scan -o wide -n "
 	forbidden := slices.ContainsFunc(r.Sources, func(s Source) bool { return s.Status == Forbidden })
 	excluded := slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.OfServiceAccount && followedColumn[s.Status] == "no" })
-	ignored := slices.IndexFunc(r.Sources, func(s Source) bool { return s.Status == Ignored })
 	switch why := r.Result.Text; {
 	case r.Result.Outcome == Stale:
 		return Answer{"is stale, and KICK plans no restart now", why, scan + r.Namespace}
@@ -142,10 +154,6 @@ func answerWithoutRestart(in Input, r Report) Answer {
 	case len(in.Facts.Missing) > 0:
 		missing := textutil.JoinShort(in.Facts.Missing)
 		return Answer{"cannot be verified", "new Pods cannot start without " + missing, "restore what is missing"}
-	case len(r.Evidence) == 0 && ignored >= 0:
-		source := r.Sources[ignored]
-		return Answer{"is not restarted for " + source.DisplayName() + ", which " + source.Detail,
-			"KICK follows none of the workload's Secrets and ConfigMaps", "undo that if KICK should restart it; " + scan + r.Namespace}
 	case r.Result.Outcome != Fresh:
 		return Answer{"cannot be verified", why, scan + r.Namespace}
 	case forbidden:

@@ -88,7 +88,7 @@ const notSelected = "no KickPolicy or ClusterKickPolicy selects this workload"
 // Of makes the report.
 func Of(in Input) Report {
 	r := detailsOf(in)
-	r.Answer = answerOf(in, r)
+	r.Answer = cmp.Or(answerIfAllIgnored(in, r), answerOf(in, r))
 	return r
 }
 
