@@ -92,7 +92,9 @@ func (c *Cluster) AskForHealth(ctx context.Context, namespace string) (Health, b
 		return Health{Failures: answer.Summary}, true
 	case health.Unreachable(err):
 		return Health{Unknown: "its webhook does not answer"}, true
-	default:
+	case apierrors.IsForbidden(err), apierrors.IsInvalid(err): // Without the webhook, the question is an invalid request.
 		return Health{}, false
+	default:
+		return Health{Unknown: err.Error()}, true
 	}
 }
