@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/trial"
-
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
@@ -32,6 +30,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/timeutil"
+	"github.com/kick-dev/kick/internal/core/trial"
 	"github.com/kick-dev/kick/internal/keylock"
 	"github.com/kick-dev/kick/internal/report"
 )

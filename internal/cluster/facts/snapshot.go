@@ -5,11 +5,10 @@ import (
 	"maps"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/trial"
-
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/trial"
 )
 
 // cachedPodList is the list of Pods of a request that waits at the gate.

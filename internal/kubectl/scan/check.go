@@ -179,6 +179,10 @@ func (c *checker) review(o *owner) review.Review {
 	if !o.effective.Managed() || o.templateUser != "" {
 		return review.Review{}
 	}
+	return review.Of(o.status(), c.factsOf(o), c.now)
+}
+
+func (c *checker) factsOf(o *owner) *assess.Facts {
 	var readStates []facts.SourceReadState
 	for _, reference := range c.followedReferences(o) {
 		readStates = append(readStates, c.history(o.namespace, reference.Source).readState(o, o.effective, reference))
@@ -194,9 +198,13 @@ func (c *checker) review(o *owner) review.Review {
 		known.Rollout = r.StateFromPods(o.argoRolloutPods, c.now)
 		known.Eviction = &argo.Eviction{Rollout: &r.Rollout, Pods: o.argoRolloutPods}
 	}
-	var status *v1alpha1.KickRequestStatus
-	if o.request != nil {
-		status = &o.request.Status
+	return &known
+}
+
+// status is nil without a request.
+func (o *owner) status() *v1alpha1.KickRequestStatus {
+	if o.request == nil {
+		return nil
 	}
-	return review.Of(status, &known, c.now)
+	return &o.request.Status
 }

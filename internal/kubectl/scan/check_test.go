@@ -134,6 +134,19 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"a terminating Pod":             {[]edit{terminating}, "the termination of its old Pods", "kubectl kick wait secret/db -n shop"},
 		"a stalled request":             {[]edit{managed, stalled}, "nothing: KICK's restart is stalled (CanaryFailed)", "kubectl kick explain deployment/web -n shop"},
 		"a key that only the Pod reads": {[]edit{managed, movedKey}, "nothing: KICK only tracks the keys that the current Pod template reads", "finish the rollout of deployment/web"},
+		"a manual restart while KICK is stopped": {
+			[]edit{managed, manuallyRequested, stopped}, "nothing: KICK is not running", "kubectl kick doctor",
+		},
+		"a manual restart, and an ignored source": {
+			[]edit{managed, manuallyRequested, ignored}, "KICK (Pending)", "kubectl kick wait secret/db -n shop",
+		},
+		"a manual restart that overrides a suspension": {
+			[]edit{managed, manuallyRequested, func(f *fixture) {
+				f.policy.Spec.Suspend = true
+				f.request.Spec.Manual.Override = true
+				f.request.Spec.Manual.OverrideSuspend = []string{"KickPolicy/all"}
+			}}, "KICK (Pending)", "kubectl kick wait secret/db -n shop",
+		},
 		"a correction for Pods that crash": {
 			[]edit{managed, crashing, corrected},
 			"KICK (PodsCrashing; a newer change may fix the Pods)", "kubectl kick wait secret/db -n shop",
@@ -218,4 +231,9 @@ func TestAnUnmountedVolumeHasItsOwnReason(t *testing.T) {
 	if got := report.Sources[0].Consumers[0].Result; got.State != PossiblyOld || !strings.Contains(got.Why, "no container mounts the volume") {
 		t.Errorf("got %+v", got)
 	}
+}
+
+func manuallyRequested(f *fixture) {
+	manual := &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(at(900)), RequestedBy: "alice"}
+	f.request = &v1alpha1.KickRequest{Spec: v1alpha1.KickRequestSpec{Manual: manual}}
 }

@@ -13,7 +13,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -42,35 +44,34 @@ var restartAnnotations = map[string]string{
 	"postgresql.cnpg.io/Cluster":    v1alpha1.RestartedAtAnnotation + `="$(date -u +%FT%TZ)"`,
 }
 
-func (i *inventory) restartOf(u *sourceUse, consumer *Consumer) Restart {
+func (c *checker) restartOf(u *sourceUse, consumer *Consumer) Restart {
 	o := u.owner
 	staleForKick := func(pod Pod) bool { return pod.State.Stale() && !pod.onlyOlderThanContents }
 	running := func(pod Pod) bool { return pod.onlyOlderThanContents && !pod.Terminating }
 	if !slices.ContainsFunc(consumer.Pods, staleForKick) && slices.ContainsFunc(consumer.Pods, running) {
 		return u.restartForContents()
 	}
-	if consumer.Target == nil {
-		return i.defaultRestart(u, consumer.Pods)
-	}
+	restart := c.restartWithoutKick(u, consumer.Pods)
 	manual := o.waitingManual()
-	started := o.request != nil && consumer.Target.Restarted(&o.request.Status)
-	restart := i.defaultRestart(u, consumer.Pods)
+	started := consumer.Target != nil && o.request != nil && consumer.Target.Restarted(&o.request.Status)
+	// A running or manual restart also delivers the sources that KICK does not follow.
 	requested := started || manual != nil
-	if requested && !restart.Unknown {
-		restart = u.requestedRestart(restart)
+	delivers := requested && consumer.Target != nil && !o.request.Status.Phase.Terminal() && !restart.Unknown
+	if delivers || restart.Summary == "" {
+		restart = c.restartByKick(u, started)
 	}
 	effective := o.effective.AfterSuspendOverride(manual)
 	if manual != nil && !effective.Suspended() {
 		effective = effective.AfterOverride(manual.Override, manual.ClusterOverride)
 	}
-	if freeze := effective.FreezeAt(i.now); freeze != nil && !started {
+	if freeze := effective.FreezeAt(c.now); freeze != nil && consumer.Target != nil && !started {
 		// Among all namespaces, other teams may have unrelated sources of the same name.
-		in := i.query.In
-		if i.query.Source.Name == "" {
+		in := c.query.In
+		if c.query.Source.Name == "" {
 			in = connection.SingleNamespace(o.namespace)
 		}
 		target := u.reference.DisplayName() + " " + in.Flags()
-		if keys := i.query.Rotation.Keys; len(keys) > 0 {
+		if keys := c.query.Rotation.Keys; len(keys) > 0 {
 			target += " --key " + strings.Join(keys, ",")
 		}
 		restart.Freeze = freeze.Cause
@@ -87,23 +88,8 @@ func (o *owner) waitingManual() *v1alpha1.ManualRestart {
 	return o.request.Spec.Manual
 }
 
-// requestedRestart corrects the result for a restart that is running or was requested manually. Such a restart also delivers the sources
-// that KICK does not follow.
-func (u *sourceUse) requestedRestart(fallback Restart) Restart {
-	o := u.owner
-	status := &o.request.Status
-	suspended := status.Phase != v1alpha1.PhaseExecuting && o.effective.AfterSuspendOverride(o.waitingManual()).Suspended()
-	stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
-	state := o.workload.RolloutState()
-	requestStopped := status.Phase.Terminal() || suspended || stalled
-	if requestStopped || state.Paused || state.Partitioned {
-		return fallback
-	}
-	return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
-}
-
-// defaultRestart says what would replace the stale Pods if nobody asks for a restart.
-func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
+// restartWithoutKick is the result if a change of the source alone does not make KICK replace the stale Pods. Otherwise it is empty.
+func (i *inventory) restartWithoutKick(u *sourceUse, pods []Pod) Restart {
 	o := u.owner
 	target := fmt.Sprintf("%s -n %s", o, o.namespace)
 	allTerminating := !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
@@ -142,10 +128,8 @@ func (i *inventory) defaultRestart(u *sourceUse, pods []Pod) Restart {
 			Remedy: "kubectl kick restart " + target}
 	case u.review == nil:
 		return Restart{Summary: "its policies do not cover this " + string(u.reference.Kind), Remedy: "kubectl kick restart " + target}
-	case i.kick != nil && !i.kick.Ready():
-		return Restart{Summary: "KICK is not running", Remedy: runDoctor}
 	default:
-		return u.restartByKick(target)
+		return Restart{}
 	}
 }
 
@@ -154,35 +138,37 @@ func (i *inventory) forbiddenPolicyMayFollow(u *sourceUse) bool {
 	return len(i.forbiddenPolicyReads) > 0 && !i.kickAbsent() && !u.owner.effective.KindForbidden(u.reference.Kind)
 }
 
-func (u *sourceUse) restartByKick(target string) Restart {
+// restartByKick asks the manager's own decision. A scan has too few facts for most checks of the gate, and reads those from the request.
+func (c *checker) restartByKick(u *sourceUse, started bool) Restart {
 	o := u.owner
-	state := u.review.Rollout()
+	target := fmt.Sprintf("%s -n %s", o, o.namespace)
 	explain := "kubectl kick explain " + target
-	stalled := o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled)
-	resumed := o.request != nil && !o.effective.AfterSuspendOverride(o.request.Spec.Manual).Suspended()
-	overridden := resumed && len(u.review.ChangesToDeliver) == 0
-	// The request reports the crashes until the restart for a correction has begun.
-	fixWaiting := stalled && o.request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing && u.review.MayFixCrashingPods()
-	switch {
-	case o.effective.Suspended() && !overridden:
+	decision := request.Explain(o.status(), *c.factsOf(o), request.Settings{}, c.now)
+	decision.GateInput.Stale = true // KICK may not have read the last write yet.
+	block := cmp.Or(gate.Evaluate(decision.GateInput), &gate.Block{})
+	status := cmp.Or(o.status(), &v1alpha1.KickRequestStatus{})
+	switch reason := cmp.Or(status.Ready().Reason, string(v1alpha1.PhasePending)); {
+	case c.kick != nil && !c.kick.Ready():
+		return Restart{Summary: "KICK is not running", Remedy: runDoctor}
+	case block.Wait == requeststatus.PolicySuspended && !started:
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
-	case o.effective.DryRun():
+	case block.Wait == requeststatus.DryRun && !started:
 		return Restart{Summary: "its policy is in dry-run mode", Remedy: o.directRestart()}
-	case u.review.Delivery() == review.Undeliverable:
+	case decision.Delivery() == review.Undeliverable:
 		return Restart{Summary: "KICK's restart has failed", Remedy: explain}
-	case state.Paused:
+	case decision.Rollout().Paused:
 		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
-	case u.review.RolloutDone && state.Partitioned && len(u.review.ChangesToDeliver) == 0:
+	case decision.RolloutDone && decision.Rollout().Partitioned && len(decision.ChangesToDeliver) == 0:
 		return Restart{Summary: "its rolling update partition excludes the old Pods", Remedy: "lower the partition of " + o.String()}
-	case fixWaiting:
+	case reason == v1alpha1.ReasonPodsCrashing && decision.MayFixCrashingPods():
 		return Restart{Automatic: true, Summary: "KICK (PodsCrashing; a newer change may fix the Pods)"}
-	case stalled:
-		return Restart{Stalled: true, Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
-	case len(u.review.StaleChanges()) == 0 && u.reference.ReadsMoreThan(sourceref.Find(o.references, u.reference.Source)):
+	case meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled):
+		return Restart{Stalled: true, Summary: "KICK's restart is stalled (" + reason + ")", Remedy: explain}
+	case len(decision.StaleChanges()) == 0 && u.reference.ReadsMoreThan(sourceref.Find(o.references, u.reference.Source)):
 		return Restart{Summary: "KICK only tracks the keys that the current Pod template reads",
 			Remedy: "finish the rollout of " + o.String()}
-	case o.request != nil && !o.request.Status.Phase.Terminal():
-		return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
+	case o.request != nil && !status.Phase.Terminal():
+		return Restart{Automatic: true, Summary: "KICK (" + reason + ")"}
 	case !u.history.recorded():
 		return Restart{Automatic: true, Summary: "KICK, if the last write changed the data", Remedy: "kubectl kick restart " + target}
 	default:
