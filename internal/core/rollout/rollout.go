@@ -44,7 +44,7 @@ type State struct {
 	OnlyMissingPods bool
 	// ParallelPods is true for a StatefulSet with the Parallel policy. Its rollout can replace a Pod while others are not ready.
 	ParallelPods bool
-	// OrderedReady is true for any other StatefulSet. While one Pod is not ready, its rollout replaces no Pod, not even that Pod.
+	// OrderedReady is true for a StatefulSet that replaces no Pod while one Pod is not ready, not even that Pod.
 	OrderedReady bool
 	// Available: some Pod is available, so all its containers run.
 	Available bool

@@ -18,7 +18,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 		Partitioned: partition(set) > 0, Available: set.Status.ReadyReplicas > 0,
 		Replicas: ptr.Deref(set.Spec.Replicas, 1), ParallelPods: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
 	}
-	state.OrderedReady = !state.ParallelPods
+	state.OrderedReady = waitsForUnreadyPods(set)
 	status := &set.Status
 	desired := state.Replicas
 	toUpdate := max(0, desired-partition(set))
@@ -57,10 +57,16 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	return state
 }
 
+// waitsForUnreadyPods reports whether one unready Pod keeps the controller from deleting outdated Pods.
+func waitsForUnreadyPods(set *appsv1.StatefulSet) bool {
+	recreates := set.Spec.UpdateStrategy.Type == appsv1.RecreateStatefulSetStrategyType
+	return set.Spec.PodManagementPolicy != appsv1.ParallelPodManagement && !recreates
+}
+
 // orderedReadyHint returns advice for a StatefulSet with the OrderedReady policy. Its controller waits for an unready Pod even after the
 // faulty template is replaced (kubernetes/kubernetes#67250).
 func orderedReadyHint(set *appsv1.StatefulSet) string {
-	if set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement || set.Status.ReadyReplicas >= ptr.Deref(set.Spec.Replicas, 1) {
+	if !waitsForUnreadyPods(set) || set.Status.ReadyReplicas >= ptr.Deref(set.Spec.Replicas, 1) {
 		return ""
 	}
 	return "; a Pod that never becomes ready blocks the update of all Pods, including itself, until you delete it"

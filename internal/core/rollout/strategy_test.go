@@ -56,3 +56,13 @@ func TestMinAvailable(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnreadyPodDoesNotBlockAStatefulSetThatRecreatesItsPods(t *testing.T) {
+	state := rollout.OfStatefulSet(statefulSet(func(set *appsv1.StatefulSet) {
+		set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.RecreateStatefulSetStrategyType}
+		set.Status.ReadyReplicas = 2
+	}))
+	if state.OrderedReady || state.MinAvailable != 0 || state.Message != "2 of 3 replicas are ready" {
+		t.Errorf("got %+v", state)
+	}
+}
