@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/client-go/discovery"
 
-	"github.com/kick-dev/kick/internal/cluster/health"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
@@ -35,10 +35,7 @@ func newDoctor(p *plugin) *cobra.Command {
 			}
 			in := doctor.Input{Client: s.Client, Discovery: kinds, Namespace: s.KickNamespace, Version: p.version, Now: s.Now}
 			in.Impersonate = s.Impersonate
-			in.AskForFailures = func() (string, health.Summary, bool) {
-				answer, answered := s.AskForHealth(cmd.Context(), s.Namespace)
-				return s.Namespace, answer.Failures, answered && answer.NotRunning+answer.Unknown == ""
-			}
+			in.AskForHealth = func() (string, connection.Health) { return s.Namespace, s.AskForHealth(cmd.Context(), s.Namespace) }
 			if cmd.Flags().Changed("namespace") && !allNamespaces && s.Namespace != s.KickNamespace {
 				if err := s.CheckNamespace(cmd.Context(), s.Namespace); err != nil {
 					return err

@@ -52,6 +52,9 @@ func newScan(p *plugin) *cobra.Command {
 				}
 			}
 			report.DropUpToDate()
+			if isEncoded(format) {
+				report.Notes = append(report.Notes, session.HealthWarnings(s.HealthAtStart)...)
+			}
 			writeTable := func(out io.Writer) error { return report.WriteTable(out, format == formatWide) }
 			if err := write(s.Out, format, report, writeTable); err != nil {
 				return err

@@ -85,8 +85,11 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 	slices.SortFunc(found, func(a, b v1alpha1.KickRequest) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
+	if len(found) == 0 && s.HealthAtStart.NotPermitted {
+		s.PrintErrLine("Warning: %s", notAskedWarning)
+	}
 	if isEncoded(options.format) {
-		if err := encodeStatus(s, options, found); err != nil || !options.watch {
+		if err := encodeStatus(ctx, s, options, filter, found); err != nil || !options.watch {
 			return err
 		}
 		return watchEncoded(ctx, s, options, filter, list)
@@ -131,7 +134,15 @@ func showStatus(ctx context.Context, s *session.Session, options statusOptions, 
 
 // encodeStatus prints the requests that were found as one list. A watch prints each request as its own document, as
 // kubectl get does.
-func encodeStatus(s *session.Session, options statusOptions, found []v1alpha1.KickRequest) error {
+func encodeStatus(
+	ctx context.Context, s *session.Session, options statusOptions, filter *requestFilter, found []v1alpha1.KickRequest,
+) error {
+	unfiltered := filter.workload == "" && filter.source.Name == "" && options.selector == ""
+	if len(found) == 0 && unfiltered && !options.watch {
+		if doubt, _ := missedRestarts(ctx, s, namespaceFlags{all: options.allNamespaces}.selected(s.Namespace)); doubt != "" {
+			return writeRequests(s, options.format, found, doubt)
+		}
+	}
 	if !options.watch {
 		return writeRequests(s, options.format, found)
 	}
@@ -204,15 +215,27 @@ func emptyListMessage(ctx context.Context, s *session.Session, options statusOpt
 	}
 }
 
-// noOpenRequestsMessage checks the Pods, because a KickRequest is also absent or finished if KICK has failed to process a change.
 func noOpenRequestsMessage(ctx context.Context, s *session.Session, in connection.Namespaces) string {
+	doubt, verified := missedRestarts(ctx, s, in)
+	if doubt != "" {
+		return "No KickRequest in " + in.Any() + " is open or failed, but " + doubt
+	}
+	message := "There are no waiting, running or failed restarts in " + in.Any() + "."
+	if !verified {
+		message += " That does not show that every Pod is up to date; to see why, run: kubectl kick scan " + in.Flags()
+	}
+	return message
+}
+
+// missedRestarts checks the Pods, because a KickRequest is also absent or finished if KICK has failed to process a change. doubt says why
+// KICK may have missed a restart, and verified is true if every Pod is up to date.
+func missedRestarts(ctx context.Context, s *session.Session, in connection.Namespaces) (doubt string, verified bool) {
 	report, err := scan.Run(ctx, s.Cluster, scan.Query{In: in})
-	caveat := "No KickRequest in " + in.Any() + " is open or failed, but "
 	switch {
 	case apierrors.IsForbidden(err):
-		return caveat + "you do not have permission to list Pods, so this command cannot check whether KICK has missed a restart."
+		return "you do not have permission to list Pods, so this command cannot check whether KICK has missed a restart.", false
 	case err != nil:
-		return caveat + "this command could not check whether KICK has missed a restart: " + err.Error()
+		return "this command could not check whether KICK has missed a restart: " + err.Error(), false
 	}
 	var unprocessed []string
 	for _, source := range report.Sources {
@@ -224,14 +247,10 @@ func noOpenRequestsMessage(ctx context.Context, s *session.Session, in connectio
 	}
 	slices.Sort(unprocessed)
 	if len(unprocessed) > 0 {
-		return caveat + "KICK has not processed a change for " + textutil.JoinShort(slices.Compact(unprocessed)) +
+		doubt = "KICK has not processed a change for " + textutil.JoinShort(slices.Compact(unprocessed)) +
 			". If this lasts, run: kubectl kick doctor"
 	}
-	message := "There are no waiting, running or failed restarts in " + in.Any() + "."
-	if !report.Verified() {
-		message += " That does not show that every Pod is up to date; to see why, run: kubectl kick scan " + in.Flags()
-	}
-	return message
+	return doubt, report.Verified()
 }
 
 // statusTable prints one line for each request.

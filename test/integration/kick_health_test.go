@@ -93,6 +93,7 @@ var _ = Describe("When KICK cannot do its work", func() {
 			Expect(stderrOf(ctx, append(editor, "scan", "--namespaces", namespace)...)).To(ContainSubstring("KICK cannot"))
 			Expect(pluginFails(ctx, append(editor, "doctor", "-n", namespace)...)).To(ContainSubstring("KICK cannot"))
 			Expect(pluginOutput(ctx, "status", "-n", namespace, "-o", "json")).To(ContainSubstring(cause))
+			Expect(pluginOutput(ctx, "scan", "-n", namespace, "-o", "json")).To(ContainSubstring(cause))
 			Expect(stderrOf(ctx, append(editor, "status", "-A")...)).To(ContainSubstring("cannot tell whether KICK does all its work"))
 			Expect(stderrOf(ctx, "status", "-n", "default")).NotTo(ContainSubstring(namespace))
 			Expect(stderrOf(ctx, "scan", "--namespaces", "default")).NotTo(ContainSubstring(namespace))

@@ -305,5 +305,7 @@ var _ = Describe("A rotation that goes wrong", func() {
 		nextSecond()
 		rewrite(ctx, source, "new")
 		Eventually(func() string { return notes() }).WithContext(ctx).Should(ContainSubstring("KICK has not processed a change for deployment/web"))
+		Eventually(pluginOutput).WithArguments(ctx, "status", "-n", namespace, "-o", "json").
+			Should(ContainSubstring("KICK has not processed a change for deployment/web"))
 	}, NodeTimeout(pollTimeout*2))
 })

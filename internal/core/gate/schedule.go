@@ -55,7 +55,7 @@ func outsideSchedule(input Input) *Block {
 	}
 	for _, p := range closed.Policies {
 		if freeze := p.Schedule.DescribeFreeze(input.Now); freeze != "" {
-			block.Message += fmt.Sprintf("; %s is %s", p.DisplayName(), freeze)
+			block.Message = fmt.Sprintf("%s is %s; %s", p.DisplayName(), freeze, block.Message)
 		}
 	}
 	return block

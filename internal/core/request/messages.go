@@ -118,7 +118,7 @@ func removalCause(facts *assess.Facts, stamp string) string {
 func rolloutMessage(facts *assess.Facts) string {
 	parts := []string{facts.Rollout.Message}
 	if summary := facts.PodSummary; summary.NodesForbidden != "" {
-		parts = append(parts, "KICK cannot check whether the Pods' nodes are ready: "+summary.NodesForbidden)
+		parts = append(parts, "the Pods' nodes were not checked: "+summary.NodesForbidden)
 	} else if len(summary.NotReadyNodes) > 0 {
 		parts = append(parts, "nodes that are not ready: "+textutil.JoinShort(summary.NotReadyNodes))
 	}

@@ -203,7 +203,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 		f.advance(15 * 60)
 		f.decide()
 		f.expect("Failed/RolloutDeadlineExceeded")
-		if want := "nodes are ready: no permission to get nodes"; !strings.Contains(f.message(), want) {
+		if want := "nodes were not checked: no permission to get nodes"; !strings.Contains(f.message(), want) {
 			t.Errorf("message %q", f.message())
 		}
 	})

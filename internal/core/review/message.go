@@ -79,9 +79,14 @@ func ImmutableWarning(unverified assess.Unverified) string {
 	for i, source := range unverified.ImmutableRecreated {
 		names[i] = source.DisplayName()
 	}
-	return "Pods may still have the old value of " + textutil.JoinShort(names) + ": it was immutable and was recreated with the same " +
-		"name, and a kubelet keeps serving its cached copy while any Pod on its node uses that name; create it under a new name instead"
+	return "Pods may still have the old value of " + textutil.JoinShort(names) + immutableCause +
+		", and a kubelet keeps serving its cached copy while any Pod on its node uses that name; create it under a new name instead"
 }
+
+const immutableCause = ": it was immutable and was recreated with the same name"
+
+// HasImmutableWarning reports whether a request's message has that warning. It is all that a user without access to the ledger can see.
+func HasImmutableWarning(message string) bool { return strings.Contains(message, immutableCause) }
 
 // csiQualifier limits a claim to what the cluster knows of an external store.
 func csiQualifier(facts *assess.Facts) string {

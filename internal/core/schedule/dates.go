@@ -84,7 +84,7 @@ func (w Window) describeEnd() string {
 	last := w.once.To.Add(-time.Nanosecond)
 	switch {
 	case w.once.To.IsZero():
-		end = "further notice"
+		return "until further notice"
 	case last.Day() != w.once.To.Day():
 		end = "the end of " + last.Format(time.DateOnly)
 	}

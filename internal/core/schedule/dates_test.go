@@ -62,7 +62,7 @@ func TestAFreezeExtendsThroughAdjacentFreezes(t *testing.T) {
 	for at, want := range map[string]string{
 		"2026-12-20 00:00 +0000": "frozen until 2027-01-04 08:00 (UTC)",
 		"2027-01-04 08:00 +0000": "",
-		"2027-06-01 00:00 +0000": "frozen until further notice (UTC)",
+		"2027-06-01 00:00 +0000": "frozen until further notice",
 	} {
 		if got := s.DescribeFreeze(in(t, at)); got != want {
 			t.Errorf("%s: %q, want %q", at, got, want)

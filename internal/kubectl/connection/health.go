@@ -43,8 +43,8 @@ func (c *Cluster) Health(ctx context.Context, namespaces ...string) Health {
 	}
 	var found Health
 	for _, namespace := range namespaces {
-		answer, asked := c.AskForHealth(ctx, cmp.Or(namespace, c.Namespace))
-		found.NotPermitted = found.NotPermitted || !asked
+		answer := c.AskForHealth(ctx, cmp.Or(namespace, c.Namespace))
+		found.NotPermitted = found.NotPermitted || answer.NotPermitted
 		if answer.NotRunning != "" {
 			return answer
 		}
@@ -52,7 +52,7 @@ func (c *Cluster) Health(ctx context.Context, namespaces ...string) Health {
 		found.Unknown = cmp.Or(found.Unknown, answer.Unknown)
 	}
 	if slices.Contains(namespaces, metav1.NamespaceAll) {
-		found.Unknown = cmp.Or(found.Unknown, "you may ask only about namespaces that you name; use -n NAMESPACE")
+		found.Unknown = cmp.Or(found.Unknown, "you may not ask about all namespaces; with the role edit or kick-restart, use -n NAMESPACE")
 	}
 	return found
 }
@@ -83,18 +83,18 @@ func (c *Cluster) whyNotRunning(ctx context.Context) string {
 	}
 }
 
-// AskForHealth asks KICK's webhook about a namespace, in a dry run of a request. It returns false if the user may not ask.
-func (c *Cluster) AskForHealth(ctx context.Context, namespace string) (Health, bool) {
+// AskForHealth asks KICK's webhook about a namespace, in a dry run of a request.
+func (c *Cluster) AskForHealth(ctx context.Context, namespace string) Health {
 	switch answer, err := health.Ask(ctx, c.Client, namespace); {
 	case err == nil && answer.NoLeader:
-		return Health{NotRunning: noLeader}, true
+		return Health{NotRunning: noLeader}
 	case err == nil:
-		return Health{Failures: answer.Summary}, true
+		return Health{Failures: answer.Summary}
 	case health.Unreachable(err):
-		return Health{Unknown: "its webhook does not answer"}, true
+		return Health{Unknown: "its webhook does not answer"}
 	case apierrors.IsForbidden(err), apierrors.IsInvalid(err): // Without the webhook, the question is an invalid request.
-		return Health{}, false
+		return Health{NotPermitted: true}
 	default:
-		return Health{Unknown: err.Error()}, true
+		return Health{Unknown: err.Error()}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-func askForHealthWith(t *testing.T, refusal error) (Health, bool) {
+func askForHealthWith(t *testing.T, refusal error) Health {
 	refuse := func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return refusal }
 	c := &Cluster{Client: fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{Create: refuse}).Build()}
 	return c.AskForHealth(t.Context(), "shop")
@@ -25,11 +25,11 @@ func TestAnUnansweredQuestionShowsNeitherHealthNorAnOutage(t *testing.T) {
 		"slow down":                   apierrors.NewTooManyRequests("slow down", 1),
 		"deadline exceeded":           context.DeadlineExceeded,
 	} {
-		if got, asked := askForHealthWith(t, refusal); !asked || got.NotRunning != "" || !strings.Contains(got.Unknown, want) {
-			t.Errorf("%s: got %+v, asked: %t", want, got, asked)
+		if got := askForHealthWith(t, refusal); got.NotPermitted || got.NotRunning != "" || !strings.Contains(got.Unknown, want) {
+			t.Errorf("%s: got %+v", want, got)
 		}
 	}
-	if got, asked := askForHealthWith(t, apierrors.NewForbidden(schema.GroupResource{}, "health", errors.New("no role"))); asked {
+	if got := askForHealthWith(t, apierrors.NewForbidden(schema.GroupResource{}, "health", errors.New("no role"))); !got.NotPermitted {
 		t.Errorf("without the permission: got %+v", got)
 	}
 }

@@ -15,9 +15,9 @@ import (
 	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/internal/cluster/health"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -49,8 +49,8 @@ type Input struct {
 	Discovery discovery.DiscoveryInterface
 	// Impersonate returns a client that acts as another user.
 	Impersonate func(user string) (client.Client, error)
-	// AskForFailures asks KICK about one namespace of a user who may not read KICK's Leases. It returns false without an answer.
-	AskForFailures func() (namespace string, failures health.Summary, answered bool)
+	// AskForHealth asks KICK about one namespace of a user who may not read KICK's Leases.
+	AskForHealth func() (namespace string, answer connection.Health)
 	// Namespace that KICK is installed in.
 	Namespace string
 	// Scope is the namespace whose policies, workloads, KickRequests and notifications are checked, empty for all.

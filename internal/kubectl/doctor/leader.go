@@ -1,7 +1,9 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -47,10 +49,14 @@ func checkFailures(ctx context.Context, c *checker) {
 	}
 	summary, err := health.ReadFailures(ctx, c.Client, c.Namespace, c.Now())
 	scope := c.Scope
-	if apierrors.IsForbidden(err) && c.AskForFailures != nil {
-		if namespace, failures, answered := c.AskForFailures(); answered {
+	if apierrors.IsForbidden(err) && c.AskForHealth != nil {
+		namespace, answer := c.AskForHealth()
+		switch cause := cmp.Or(answer.NotRunning, answer.Unknown); {
+		case cause != "":
+			err = errors.New(cause)
+		case !answer.NotPermitted:
 			scope = namespace
-			summary = failures
+			summary = answer.Failures
 			err = nil
 		}
 	}

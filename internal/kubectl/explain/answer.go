@@ -16,7 +16,11 @@ import (
 )
 
 // Answer is the first three lines of the text. State follows the name of the workload. In ToDo, WORKLOAD stands for its name and -n.
-type Answer struct{ State, Why, ToDo string }
+type Answer struct {
+	State string `json:"state"`
+	Why   string `json:"why"`
+	ToDo  string `json:"-"`
+}
 
 // adviceByReason holds the advice for the reasons that need more than the general advice of their state.
 var adviceByReason = map[string]string{
@@ -162,7 +166,7 @@ func answerWithoutRestart(in Input, r Report) Answer {
 		return Answer{"is assumed to be up to date", why, "nothing; to be sure, run: kubectl kick restart WORKLOAD"}
 	case excluded, len(r.Warnings) > 0:
 		return Answer{"is up to date for the sources that KICK follows", why, "nothing, unless KICK should follow more sources (see below)"}
-	case in.ChangesFromRequest:
+	case in.ChangesFromRequest && len(in.Facts.Pods) > 0:
 		return Answer{"is up to date as far as you can see", "the Pods have every change that the KickRequest shows",
 			"nothing; if you miss a change, look for KICK's errors with: kubectl events --for WORKLOAD"}
 	case len(r.ForbiddenReads) > 0:

@@ -140,18 +140,29 @@ func detailsOf(in Input) Report {
 	}
 	r.assumed = len(explanation.Assumed) > 0 || len(explanation.RequiredChanges) == 0
 	r.Decision = decisionOf(in, explanation)
-	if r.Result.Outcome == review.OutcomeFresh && len(in.WrittenSinceRequest) > 0 {
+	if r.Result.Outcome == Fresh {
+		r.doubtFreshness(in)
+	}
+	return r
+}
+
+// doubtFreshness corrects a fresh result for what the user may not read.
+func (r *Report) doubtFreshness(in Input) {
+	switch {
+	case in.ChangesFromRequest && r.Request != nil && review.HasImmutableWarning(r.Request.Message):
+		r.Result = Result{Outcome: Undecided, Text: r.Request.Message}
+		r.Decision.Message = r.Request.Message
+		r.Evidence = unchecked(in.Facts.Changes)
+	case len(in.WrittenSinceRequest) > 0:
 		r.Result = Result{Outcome: Undecided, Text: "the KickRequest does not show the last write to " +
 			textutil.JoinShort(in.WrittenSinceRequest) + ", and only the ledger shows whether that write changed a value"}
-	}
-	if r.Result.Outcome == review.OutcomeFresh && in.mayFollowMore() {
+	case in.mayFollowMore():
 		r.Result = Result{Outcome: Undecided, Text: "the Pods have the changes that your policies follow, " +
 			"but a policy that you cannot read may follow other changes"}
 		if r.Decision.Action == ActionNothing {
 			r.Decision = unknownDecision(in)
 		}
 	}
-	return r
 }
 
 // mayFollowMore reports whether a policy that the user may not read could follow a change that the readable policies leave out.

@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -405,6 +406,16 @@ func TestAWriteThatTheRequestDoesNotShowCannotBeVerified(t *testing.T) {
 	in.ChangesFromRequest = true
 	in.WrittenSinceRequest = []string{"secret/db"}
 	if got := explain.Of(in).Answer; got.State != "cannot be verified" || !strings.Contains(got.Why, "secret/db") {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAUserWithoutTheLedgerHearsOfARecreatedImmutableSource(t *testing.T) {
+	in := situation(withRequest, func(in *explain.Input) { in.Facts.Pods = nil })
+	in.ChangesFromRequest = true
+	warning := review.ImmutableWarning(assess.Unverified{ImmutableRecreated: []sourceref.Source{db}})
+	in.Request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Message: warning}}
+	if got := explain.Of(in).Answer; got.State != "cannot be verified" || got.Why != warning {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -43,7 +43,7 @@ type Report struct {
 	Problem string `json:"problem,omitempty"`
 	// ForbiddenReads lists what the plugin could not read, and how that limits the report.
 	ForbiddenReads []string `json:"unseen,omitempty"`
-	Answer         Answer   `json:"-"`
+	Answer         Answer   `json:"summary,omitzero"`
 	// assumed is true if only adoption: Trust covers some change.
 	assumed bool
 	// changesFromRequest is Input.ChangesFromRequest.

@@ -3,6 +3,7 @@ package timeline
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -17,7 +18,7 @@ const timeFormat = "2006-01-02 15:04:05"
 func (t Timeline) WriteText(out io.Writer) error {
 	w := text.NewWriter(out)
 	if len(t.Lanes) == 0 {
-		w.Line("KICK has no record of changes or restarts since %s.", t.From.UTC().Format(time.RFC3339))
+		w.Line("No KickRequest or event shows a change or a restart since %s.", t.From.UTC().Format(time.RFC3339))
 		return w.Err()
 	}
 	for i, lane := range t.Lanes {
@@ -27,7 +28,11 @@ func (t Timeline) WriteText(out io.Writer) error {
 		w.Line("%s in namespace %s", lane.Workload, lane.Namespace)
 		w.Table(func(row func(cells ...string)) {
 			for _, item := range lane.Items {
-				row("  "+item.From.UTC().Format(timeFormat), item.Kind.label(), item.length(), item.Text)
+				state := item.Text
+				if item.Kind == Wait {
+					state, _, _ = strings.Cut(state, "; ") // explain shows the rest.
+				}
+				row("  "+item.From.UTC().Format(timeFormat), item.Kind.label(), item.length(), state)
 			}
 		})
 	}
