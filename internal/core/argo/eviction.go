@@ -65,7 +65,7 @@ func (e *Eviction) zeroDisruptionBudgetMessage() string {
 		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
 		if budget.NeverAllowsDisruptions() && slices.ContainsFunc(activePods(e.Pods), selected) {
 			return fmt.Sprintf("the PodDisruptionBudget %s allows no disruptions even when all Pods are ready, so Argo Rollouts cannot "+
-				"evict any; relax the budget or add a replica",
+				"evict any; relax the budget, or add replicas if its minAvailable is a fixed number",
 				budget.Name)
 		}
 	}
@@ -91,8 +91,20 @@ func (e *Eviction) unreadyPodsMessage() string {
 	case len(unready) == 0:
 		return fmt.Sprintf(notEvicting+"; the other Pods do not exist", ready, desired)
 	default:
-		return fmt.Sprintf(notEvicting+"; delete the Pods that do not recover: %s", ready, desired, textutil.JoinShort(unready))
+		return fmt.Sprintf(notEvicting+"; delete the Pods that do not recover: %s", ready, desired, textutil.JoinShort(unready)) +
+			e.abortAdvice(unready)
 	}
+}
+
+// abortAdvice is for unready Pods of an unfinished release. If their template is broken, deleting them does not help.
+func (e *Eviction) abortAdvice(unready []string) string {
+	ofRelease := func(pod *corev1.Pod) bool {
+		return pod.Labels[HashLabel] == e.Rollout.Status.CurrentPodHash && slices.Contains(unready, pod.Name)
+	}
+	if !e.Rollout.promotable() || !slices.ContainsFunc(activePods(e.Pods), ofRelease) {
+		return ""
+	}
+	return "; if the Pods of the current release cannot become ready, abort the release"
 }
 
 // DowntimeMessage says which serving Pods a restart could evict all at once. It is empty if some Pods always keep serving.

@@ -38,6 +38,9 @@ func checkArgoRelease(input Input) *Block {
 	}
 	block.Message += "; a later change to any of the Rollout's Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with " +
 		"the current values"
+	if blocked := input.Eviction.BlockedMessage(); release.Failed && blocked != "" {
+		block.Message += " once they can be evicted: " + blocked
+	}
 	return block
 }
 

@@ -16,7 +16,7 @@ import (
 // Messages about a stamp that was removed. Each has a placeholder for the likely remover.
 const (
 	stampRemovedFormat         = "%s, and KICK sets it again if Pods are still stale; %s"
-	stampRemovedTooOftenFormat = "%s %d times, so KICK has stopped trying; %s"
+	stampRemovedTooOftenFormat = "%s %d times, so KICK has stopped trying until the next change or kubectl kick restart; %s"
 	rolledBackFormat           = "the restart was rolled back before it finished, by kubectl rollout undo or a tool, " +
 		"so some Pods were left stale; KICK tries again at the next change, or when you run kubectl kick restart; %s"
 )
