@@ -2,6 +2,8 @@ package histories
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // ending is a row of the table of endings in docs/model.md: a state of a request whose cause does not go away by itself.
@@ -16,10 +19,12 @@ type ending struct {
 	kind v1alpha1.WorkloadKind
 	// cause leads to the state, with a change of the Secret.
 	cause func(*scenario)
-	// reason is that of the state, two minutes later.
+	// stage and reason are those of the state, two minutes later.
+	stage  requeststatus.Stage
 	reason string
-	// named is true if the reason names a user whom the request waits for. Any other state has to become Stalled.
-	named bool
+	// named is true if the reason names a user whom the request waits for, and expires if the request stops waiting and finishes. Any
+	// other state has to become Stalled.
+	named, expires bool
 	// advice is part of the message after an hour, and follow does what it says.
 	advice string
 	follow func(*scenario)
@@ -36,6 +41,16 @@ func (s *scenario) setPaused(paused bool) {
 func (s *scenario) restartController() {
 	s.w.controllerDown = false
 	s.w.resync()
+}
+
+// finishTerminations removes the terminating Pods, as a node does that responds again.
+func (w *workload) finishTerminations() {
+	w.timing.stop = fastTiming.stop
+	for _, p := range slices.Clone(w.pods) {
+		if p.deleted {
+			p.remove()
+		}
+	}
 }
 
 // rotateAfter returns a cause that prepares the cluster, and then changes the Secret.
@@ -70,11 +85,13 @@ func deployWithChangeNeverEnds(s *scenario) {
 
 var endingsBeforeTheRestart = map[string]ending{
 	"the Deployment is paused": {
-		cause: rotateAfter(func(s *scenario) { s.setPaused(true) }), reason: v1alpha1.ReasonPaused, named: true,
+		cause: rotateAfter(func(s *scenario) { s.setPaused(true) }),
+		stage: requeststatus.AwaitingResume, reason: v1alpha1.ReasonPaused, named: true,
 		advice: "kubectl rollout resume", follow: func(s *scenario) { s.setPaused(false) },
 	},
 	"a deploy has no image": {
-		cause: rotateAfter(func(s *scenario) { s.deployImage(true) }), reason: v1alpha1.ReasonRolloutBlocked,
+		cause: rotateAfter(func(s *scenario) { s.deployImage(true) }),
+		stage: requeststatus.AwaitingRollout, reason: v1alpha1.ReasonRolloutBlocked,
 		advice: "kubectl rollout undo", follow: func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.id = templateID{} }) },
 	},
 	"a deploy never begins": {
@@ -82,11 +99,13 @@ var endingsBeforeTheRestart = map[string]ending{
 			s.w.controllerDown = true
 			s.deployImage(false)
 		}),
-		reason: v1alpha1.ReasonRolloutBlocked, advice: "controller runs", follow: (*scenario).restartController,
+		stage: requeststatus.AwaitingRollout, reason: v1alpha1.ReasonRolloutBlocked,
+		advice: "controller runs", follow: (*scenario).restartController,
 	},
 	"a deploy with the change never ends": {
-		cause:  deployWithChangeNeverEnds,
-		reason: v1alpha1.ReasonRolloutInProgress, advice: "kubectl rollout undo",
+		cause: deployWithChangeNeverEnds,
+		stage: requeststatus.AwaitingRollout, reason: v1alpha1.ReasonRolloutInProgress,
+		advice: "kubectl rollout undo",
 		follow: func(s *scenario) {
 			s.w.timing.startup = time.Second
 			s.w.updateSpec(func(spec *workloadSpec) { spec.id = templateID{} })
@@ -98,7 +117,8 @@ var endingsBeforeTheRestart = map[string]ending{
 			s.c.advance(time.Minute)
 			deployWithChangeNeverEnds(s)
 		},
-		reason: v1alpha1.ReasonRolloutInProgress, advice: "fix the workload",
+		stage: requeststatus.AwaitingRollout, reason: v1alpha1.ReasonRolloutInProgress,
+		advice: "fix the workload",
 		follow: func(s *scenario) {
 			s.w.timing.startup = time.Second
 			s.deployImage(false)
@@ -110,56 +130,95 @@ var endingsBeforeTheRestart = map[string]ending{
 			s.rotate("2")
 			s.askForRestart()
 		},
-		reason: v1alpha1.ReasonProgressing, advice: "secret/db", follow: func(s *scenario) { s.c.losesSourceReads = false },
+		stage: requeststatus.AwaitingSourceRead, reason: v1alpha1.ReasonProgressing,
+		advice: "secret/db", follow: func(s *scenario) { s.c.losesSourceReads = false },
 	},
 }
 
 var endingsOfTheRestart = map[string]ending{
 	"the patch never arrives": {
-		cause: rotateAfter(func(s *scenario) { s.c.losesRestarts = true }), reason: v1alpha1.ReasonStamping,
+		cause: rotateAfter(func(s *scenario) { s.c.losesRestarts = true }),
+		stage: requeststatus.SettingAnnotation, reason: v1alpha1.ReasonStamping,
 		advice: "check KICK's log", follow: func(s *scenario) { s.c.losesRestarts = false },
 	},
 	"the patch is denied": {
-		cause: rotateAfter(func(s *scenario) { s.c.deniesRestarts = true }), reason: v1alpha1.ReasonRestartDenied,
+		cause: rotateAfter(func(s *scenario) { s.c.deniesRestarts = true }),
+		stage: requeststatus.RestartDenied, reason: v1alpha1.ReasonRestartDenied,
 		advice: "no restarts today", follow: func(s *scenario) { s.c.deniesRestarts = false },
 	},
 	"the rollout never begins": {
 		kind: v1alpha1.StatefulSet, cause: rotateAfter(func(s *scenario) { s.w.controllerDown = true }),
-		reason: v1alpha1.ReasonRolloutBlocked, advice: "has not observed", follow: (*scenario).restartController,
+		stage: requeststatus.RollingOut, reason: v1alpha1.ReasonRolloutBlocked,
+		advice: "has not observed", follow: (*scenario).restartController,
 	},
 	"the new Pods are never ready": {
-		cause: func(s *scenario) { s.rotate("2" + string(staysNotReady)) }, reason: v1alpha1.ReasonRollingOut,
+		cause: func(s *scenario) { s.rotate("2" + string(staysNotReady)) },
+		stage: requeststatus.RollingOut, reason: v1alpha1.ReasonRollingOut,
 		advice: "progress deadline", follow: func(s *scenario) { s.rotate("3") },
 	},
 	"the new Pods crash": {
-		cause: func(s *scenario) { s.rotate("2" + string(crashes)) }, reason: v1alpha1.ReasonPodsCrashing,
+		cause: func(s *scenario) { s.rotate("2" + string(crashes)) },
+		stage: requeststatus.RollingOut, reason: v1alpha1.ReasonPodsCrashing,
 		advice: "progress deadline", follow: func(s *scenario) { s.rotate("3") },
 	},
+	"the old Pods never terminate": {
+		cause: rotateAfter(func(s *scenario) {
+			s.w.timing.startup = 20 * time.Second
+			s.w.timing.stop = 1000 * time.Hour
+		}),
+		stage: requeststatus.OldPodsTerminating, reason: v1alpha1.ReasonRollingOut, expires: true,
+		advice: "the node has not confirmed the shutdown", follow: func(s *scenario) { s.w.finishTerminations() },
+	},
 	"the Deployment is paused during the restart": {
-		cause: duringRestart(func(s *scenario) { s.setPaused(true) }), reason: v1alpha1.ReasonPaused, named: true,
+		cause: duringRestart(func(s *scenario) { s.setPaused(true) }),
+		stage: requeststatus.PausedDuringRollout, reason: v1alpha1.ReasonPaused, named: true,
 		advice: "kubectl rollout resume", follow: func(s *scenario) { s.setPaused(false) },
 	},
 	"the strategy is OnDelete": {
-		kind:   v1alpha1.StatefulSet,
-		cause:  rotateAfter(func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true }) }),
-		reason: v1alpha1.ReasonAwaitingManualReplacement, named: true,
+		kind:  v1alpha1.StatefulSet,
+		cause: rotateAfter(func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true }) }),
+		stage: requeststatus.AwaitingReplacement, reason: v1alpha1.ReasonAwaitingManualReplacement, named: true,
 		advice: "delete the old Pods", follow: func(s *scenario) { s.w.followAdvice() },
 	},
 	"the restart is undone": {
-		cause: duringRestart((*scenario).undo), reason: v1alpha1.ReasonRolledBack,
+		cause: duringRestart((*scenario).undo),
+		stage: requeststatus.Failed, reason: v1alpha1.ReasonRolledBack,
 		advice: "kubectl kick restart", follow: (*scenario).askForRestart,
 	},
 	"the restart is undone, and the value corrected": {
-		cause: duringRestart((*scenario).undo), reason: v1alpha1.ReasonRolledBack,
+		cause: duringRestart((*scenario).undo),
+		stage: requeststatus.Failed, reason: v1alpha1.ReasonRolledBack,
 		advice: "at the next change", follow: func(s *scenario) { s.rotate("3") },
 	},
 }
 
-// The waits at the gate name their check, and the random histories end each of them.
+func allEndings() map[string]ending {
+	all := maps.Clone(endingsBeforeTheRestart)
+	maps.Copy(all, endingsOfTheRestart)
+	return all
+}
+
 func TestNoStateLastsUnnoticedAndItsAdviceEndsIt(t *testing.T) {
-	for _, table := range []map[string]ending{endingsBeforeTheRestart, endingsOfTheRestart} {
-		for name, row := range table {
-			t.Run(name, row.walk)
+	for name, row := range allEndings() {
+		t.Run(name, row.walk)
+	}
+}
+
+// stagesAtTheGate need no row: their reason names a check of the gate. See advice_test.go for their messages.
+var stagesAtTheGate = []requeststatus.Stage{
+	requeststatus.InQuietPeriod, requeststatus.Queued, requeststatus.WaitingForCanary, requeststatus.AwaitingHelm,
+	requeststatus.BlockedByPolicy, requeststatus.BlockedExternally,
+}
+
+// The stage New has no row, because it means that KICK has not written any status.
+func TestEveryOpenStageHasAnEnding(t *testing.T) {
+	covered := slices.Clone(stagesAtTheGate)
+	for _, row := range allEndings() {
+		covered = append(covered, row.stage)
+	}
+	for stage := requeststatus.New + 1; !stage.Ended(); stage++ {
+		if !slices.Contains(covered, stage) {
+			t.Errorf("no row shows how requeststatus.Stage(%d) ends", stage)
 		}
 	}
 }
@@ -170,11 +229,15 @@ func (e ending) walk(t *testing.T) {
 	s.c.advance(time.Minute)
 	e.cause(s)
 	s.c.advance(2 * time.Minute)
-	if reasonOf(s.status()) != e.reason {
-		t.Fatalf("the request is %s, want %s", s.c.describeRequest(s.w), e.reason)
+	if stage := requeststatus.StageOf(s.status()); stage != e.stage || reasonOf(s.status()) != e.reason {
+		t.Fatalf("the request is %s (stage %d), want %s (stage %d)", s.c.describeRequest(s.w), stage, e.reason, e.stage)
 	}
 	s.c.advance(time.Hour)
-	if s.stalled() == e.named || !strings.Contains(s.status().Ready().Message, e.advice) {
+	if e.expires {
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+	}
+	stalls := !e.named && !e.expires
+	if s.stalled() != stalls || !strings.Contains(s.status().Ready().Message, e.advice) {
 		t.Fatalf("after an hour the request is %s, and Stalled is %t", s.c.describeRequest(s.w), s.stalled())
 	}
 	e.follow(s)

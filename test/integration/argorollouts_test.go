@@ -140,7 +140,13 @@ func itBlocksArgoRollouts() {
 		Expect(k8s.Delete(ctx, second)).To(Succeed())
 		Eventually(held).WithContext(ctx).Should(And(ContainSubstring("budget-one"), Not(ContainSubstring("budget-two"))))
 		Expect(r.written()).To(BeEmpty())
+		report(ctx, r.Rollout, withField([]any{object{
+			"type": "InvalidSpec", "status": "True", "reason": "InvalidSpec", "message": "a step has no weight",
+			"lastTransitionTime": "2026-08-06T12:00:00Z", "lastUpdateTime": "2026-08-06T12:00:00Z",
+		}}, "status", "conditions"))
+		Eventually(held).WithContext(ctx).Should(ContainSubstring("fix the Rollout's spec"))
 		Expect(k8s.Delete(ctx, kept)).To(Succeed())
+		report(ctx, r.Rollout, withField(nil, "status", "conditions"))
 		r.restartsOnce(ctx)
 	}, NodeTimeout(pollTimeout*3))
 }
@@ -213,5 +219,17 @@ func itSkipsTheReferencedDeployment() {
 		Expect(referring.written()).To(BeEmpty())
 		_, err := requestOf(ctx, plain.Rollout)
 		Expect(err).To(Satisfy(apierrors.IsNotFound))
+
+		By("following the advice of the Deployment's request")
+		waitForMessage(ctx, d, v1alpha1.PhaseWaitingForRollout, "delete them")
+		nextSecond()
+		for _, pod := range podsOf(ctx, d) {
+			if pod.Labels[argo.HashLabel] == "" {
+				Expect(k8s.Delete(ctx, &pod)).To(Succeed())
+			}
+		}
+		waitForMessage(ctx, d, v1alpha1.PhaseNoLongerRequired, "discovery.kinds has to list Rollout")
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec = argoRolloutPolicy(namespace).Spec })
+		waitForPhase(ctx, v1alpha1.PhaseExecuting, referring.Rollout)
 	}, NodeTimeout(pollTimeout*3))
 }

@@ -135,6 +135,12 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		expectRestarts(ctx, 2, web)
 		requestManualRestart(ctx, web, false)
 		succeededTimes(ctx, 3, web)
+
+		writeCSIPodStatuses(ctx, "mounted", web)
+		rotate(ctx, "polled", web)
+		waitForMessage(ctx, web, v1alpha1.PhaseWaitingForGate, "remove secretsStoreCSI: Follow")
+		change(ctx, csiPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Discovery.SecretsStoreCSI = "" })
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, web)
 	}, NodeTimeout(pollTimeout*3))
 
 	It("lets a canary go first although its Pod rotates last, and spares what is trusted", func(ctx SpecContext) {

@@ -34,6 +34,8 @@ var _ = Describe("A workload of Argo CD", func() {
 	plain := func(o *unstructured.Unstructured) { o.SetAnnotations(nil) }
 	synced := all(withField("Synced", "status", "sync", "status"), withField("Succeeded", "status", "operationState", "phase"),
 		withField(nil, "operation"))
+	outOfSync := withField("OutOfSync", "status", "sync", "status")
+	failed := withField("Failed", "status", "operationState", "phase")
 
 	images := object{"images": []any{"shop=shop:2"}}
 
@@ -57,8 +59,13 @@ var _ = Describe("A workload of Argo CD", func() {
 			change(ctx, app, release)
 			s.restartedOnce(ctx)
 		},
-		Entry("is OutOfSync", withField("OutOfSync", "status", "sync", "status"), synced, forSync, v1alpha1.ReasonOutOfSync,
-			"the workload itself is Synced"),
+		Entry("is OutOfSync", outOfSync, synced, forSync, v1alpha1.ReasonOutOfSync,
+			"the workload itself is Synced; Argo CD has already synced this revision and selfHeal is off, so sync the Application"),
+		Entry("has no automated sync", all(outOfSync, withField(nil, "spec", "syncPolicy")), synced, forSync, v1alpha1.ReasonOutOfSync,
+			"have to sync the Application"),
+		Entry("has failed to sync", all(outOfSync, failed), synced, forSync, v1alpha1.ReasonOutOfSync, "fix the cause and sync again"),
+		Entry("waits for the health of the workload", withRunningOperation("Running", "waiting for healthy state of apps/Deployment/web"),
+			all(failed, withField(nil, "operation")), forSync, v1alpha1.ReasonSyncInProgress, "terminate the operation"),
 		Entry("has an operation that has not begun",
 			all(withField(object{"sync": object{}}, "operation"), withField(nil, "status", "operationState")),
 			synced, forSync, v1alpha1.ReasonSyncInProgress, "operation in progress"),
@@ -109,7 +116,11 @@ var _ = Describe("A workload of Argo CD", func() {
 		app.SetNamespace(team)
 		put(app, "OutOfSync", "status", "sync", "status")
 		s.makeStale(ctx)
+		appProject := newObject(projects, s.plane, "default", object{})
+		change(ctx, appProject, withField(nil, "spec", "sourceNamespaces"))
 		create(ctx, app, gitOpsPolicy(s.namespace, v1alpha1.ProviderArgoCD))
+		waitForMessage(ctx, s.web, forOwner, "add the Application's namespace")
+		change(ctx, appProject, withField([]any{team}, "spec", "sourceNamespaces"))
 		waitForGitOpsReason(ctx, s.web, forSync, v1alpha1.ReasonOutOfSync)
 		rewrite(ctx, s.source, "2")
 		change(ctx, app, synced)

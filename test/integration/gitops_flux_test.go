@@ -64,6 +64,9 @@ var _ = Describe("A workload of Flux", func() {
 		}, nil, v1alpha1.ReasonSyncInProgress, "has a pending reconcile request"),
 		Entry("failed to build", kustomizations, nil, failing("BuildFailed"), v1alpha1.ReasonOutOfSync, "BuildFailed"),
 		Entry("applies", kustomizations, nil, working("Unknown"), v1alpha1.ReasonSyncInProgress, "is being reconciled"),
+		Entry("is a HelmRelease without further retries", helmReleases, nil, func(o *unstructured.Unstructured) {
+			conditions(condition("Stalled", "True", "RetriesExceeded", o.GetGeneration()))(o)
+		}, v1alpha1.ReasonOutOfSync, "run flux reconcile helmrelease shop"),
 		Entry("is a HelmRelease that cannot start", helmReleases, nil, func(o *unstructured.Unstructured) {
 			conditions(condition("Ready", "False", "DependencyNotReady", o.GetGeneration()),
 				condition("Reconciling", "True", "Progressing", o.GetGeneration()))(o)

@@ -84,5 +84,10 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 		Expect(waitFails(ctx, web, "--strict")).To(ContainSubstring("different versions"))
 		Expect(explanationOf(ctx, web)).To(ContainSubstring("cannot be verified"))
 		expectRestarts(ctx, 0, web)
+
+		pluginOutput(ctx, "restart", "deployment/web", "-n", web.Namespace)
+		Eventually(func() string { return stampOf(ctx, web) }).WithContext(ctx).ShouldNot(BeEmpty())
+		startWith(ctx, "2", web)
+		pluginOutput(ctx, strict...)
 	}, NodeTimeout(pollTimeout*3))
 })
