@@ -86,6 +86,7 @@ func TestOnlyAWriteThatMayBeAnUndoEndsARestart(t *testing.T) {
 		"Terraform scales down":         {func(s *scenario) { s.w.writeBack("terraform", "", 2) }, false},
 		"kubectl rollout undo":          {(*scenario).undo, true},
 		"helm rollback, to fewer Pods":  {func(s *scenario) { s.w.writeBack("helm", "", 2) }, true},
+		"Terraform's Helm provider":     {func(s *scenario) { s.w.writeBack("terraform-provider-helm", "", 2) }, true},
 		"kubectl replace with a backup": {func(s *scenario) { s.w.writeBack("kubectl-replace", "", 2) }, true},
 		"an undo after Terraform has scaled": {func(s *scenario) {
 			s.w.writeBack("terraform", s.w.spec.id.stamp, 4)
@@ -151,4 +152,15 @@ func TestTheHistoryHasTheFailureOfTheRequest(t *testing.T) {
 	if last := s.status().History[0]; last.Result != v1alpha1.ReasonStampRemoved || last.Failure == "" {
 		t.Errorf("the history says %+v", last)
 	}
+}
+
+func TestAQuickUndoStandsIfTheNewPodCrashes(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.startLeader()
+	s.rotate("2" + string(crashes))
+	s.c.advance(20 * time.Second)
+	s.undo()
+	s.c.advance(20 * time.Minute)
+	s.expectStalled(v1alpha1.ReasonRolledBack, "kubectl kick restart")
+	s.expectRestarts(1)
 }

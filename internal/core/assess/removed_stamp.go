@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -18,7 +20,7 @@ const (
 	MaxAttempts = 3
 	// removalBackoff is the delay before a removed stamp is issued again. It triples with each attempt.
 	removalBackoff = 10 * time.Second
-	// reactionTime is how long a person needs at least to see that new Pods are wrong, and to undo the restart.
+	// reactionTime is how long a person needs at least to see that running Pods are wrong, and to undo the restart.
 	reactionTime = 30 * time.Second
 )
 
@@ -59,7 +61,10 @@ func assessRollback(in *input) Assessment {
 func mayBeUndo(in *input) bool {
 	duringRollout := in.Stage == requeststatus.RollingOut || in.Stage == requeststatus.PausedDuringRollout
 	hadTimeToReact := !in.now.Before(in.Restart.StartedAt.Add(reactionTime))
-	return in.Stamp == Removed && duringRollout && hadTimeToReact && !scaledByRemover(in)
+	hadCause := hadTimeToReact || slices.ContainsFunc(in.facts.Pods, func(pod freshness.Pod) bool {
+		return pod.Crashing && !pod.CreatedAt.Before(in.Restart.StartedAt.Truncate(time.Second))
+	})
+	return in.Stamp == Removed && duringRollout && hadCause && !scaledByRemover(in)
 }
 
 // scaledByRemover reports whether a deployment tool has changed the replicas in the write that removed the stamp. An undo changes
@@ -70,7 +75,7 @@ func scaledByRemover(in *input) bool {
 		return false
 	}
 	return slices.ContainsFunc(in.facts.Writes, func(write rollout.ManagerWrite) bool {
-		canUndo := strings.HasPrefix(write.Manager, "helm") || strings.HasPrefix(write.Manager, "kubectl")
+		canUndo := helm.IsManager(write.Manager) || strings.HasPrefix(write.Manager, "kubectl")
 		return write.OwnsReplicas && write.At.After(in.Restart.StartedAt.Time) && !canUndo
 	})
 }
