@@ -263,7 +263,7 @@ type Trial struct {
 	// +required
 	Result TrialResult `json:"result"`
 
-	// troubled is true once a Pod has crashed with the change, or the rollout was blocked. Losing its Pods then fails the canary.
+	// troubled is true once a Pod was down with the change, or the rollout was blocked. Losing its Pods then fails the canary.
 	//
 	// +optional
 	Troubled bool `json:"troubled,omitempty"`

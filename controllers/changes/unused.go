@@ -8,13 +8,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// oldPodsRecheckInterval applies while only Pods of an older template use a deleted source.
-const oldPodsRecheckInterval = time.Hour
+// unusedRecheckInterval applies while only old Pods or a failed canary keep the record of a deleted source.
+const unusedRecheckInterval = time.Hour
 
 // deleteRecordIfUnused keeps the record of a deleted source while any workload or one of its Pods refers to it. The source may be
 // recreated, and so may a deleted policy.
@@ -25,11 +26,28 @@ func (c *Controller) deleteRecordIfUnused(ctx context.Context, key source.Key) (
 	switch used, err := c.usedByOldPod(ctx, key); {
 	case err != nil:
 		return ctrl.Result{}, err
-	case used:
-		return ctrl.Result{RequeueAfter: oldPodsRecheckInterval}, nil
+	case used, c.blocksCopies(key):
+		return ctrl.Result{RequeueAfter: unusedRecheckInterval}, nil
 	default:
 		return ctrl.Result{}, c.Ledger.Delete(ctx, key)
 	}
+}
+
+// blocksCopies reports whether a canary has failed with the source, and another namespace still has one of its versions.
+func (c *Controller) blocksCopies(key source.Key) bool {
+	record := c.Ledger.Get(key)
+	failed := func(trial v1alpha1.Trial) bool { return trial.Troubled && trial.Result != v1alpha1.TrialPassed }
+	if record == nil || !slices.ContainsFunc(c.Ledger.Trials(key.Namespace).Of(key.Source), failed) {
+		return false
+	}
+	return slices.ContainsFunc(c.Ledger.Keys(), func(other source.Key) bool {
+		copied := c.Ledger.Get(other)
+		if other == key || other.Source != key.Source || copied == nil {
+			return false
+		}
+		_, had := record.LastPeriodWith(copied.Fingerprint)
+		return had || slices.Equal(record.Fingerprint, copied.Fingerprint)
+	})
 }
 
 // usedByWorkload reports whether the Pod template or an annotation of a workload names a source.

@@ -293,8 +293,8 @@ var adviceAboutCanaries = map[string]advice{
 			s.c.advance(10 * time.Minute)
 		},
 		remedies: remedies{
-			"any more; fix secret/db": (*scenario).fixSecret,
-			"fix the canary":          (*scenario).fixCanary,
+			"that restart; fix secret/db": (*scenario).fixSecret,
+			"fix the canary":              (*scenario).fixCanary,
 			"kubectl kick restart -n shop deployment/web --override": (*scenario).askForOverride,
 		},
 	},

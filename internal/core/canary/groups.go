@@ -12,7 +12,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
-	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Peers are the workloads that share sources with the workload Self.
@@ -38,6 +37,8 @@ type Input struct {
 	Policy policy.Effective
 	// ChangesToDeliver are the changes that its restart would deliver.
 	ChangesToDeliver freshness.Changes
+	// OldestPodAt is when its oldest Pod was created.
+	OldestPodAt time.Time
 	// Available is true if one of its Pods serves.
 	Available bool
 	// OverrideUnchecked is true if nothing checks the permission to override.
@@ -106,7 +107,7 @@ func (s SourceConsumers) undeliveredChanges(self ID, source sourceref.Source, in
 	status := &s.Consumers[i].Request.Status
 	after, covered := requeststatus.Coverage(status.CurrentRollout).Changes[source]
 	if !covered {
-		after = timeutil.Earliest(status.OpenSince(), input.Now).Add(-time.Minute) // A request opens a moment after its first change.
+		after = input.OldestPodAt
 	}
 	for _, key := range s.Keys {
 		at := key.ChangedAt

@@ -45,7 +45,7 @@ func checkCanaries(input Input) *Block {
 			"copy has changed since then, so update this copy too", source, name)
 	case assignment.Failed() && first.NoRequest:
 		block.Wait = requeststatus.CanaryFailed
-		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, and has no KickRequest for it any more; fix %[2]s, fix "+
+		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, and KICK no longer follows that restart; fix %[2]s, fix "+
 			"the canary, or restart this workload anyway: kubectl kick restart -n %[3]s %[4]s --override",
 			name, source, input.Namespace, assignment.Self)
 	case assignment.Failed():
@@ -57,7 +57,7 @@ func checkCanaries(input Input) *Block {
 			block.Message += " --override"
 		}
 	case first.Crashing:
-		block.Message = fmt.Sprintf("waiting for %s, whose new Pods have crashed or are blocked after the change to %s; "+
+		block.Message = fmt.Sprintf("waiting for %s, whose new Pods were down or blocked after the change to %s; "+
 			"fix %[2]s if it is the cause", name, source)
 	default:
 		block.Message = fmt.Sprintf("waiting for %s to restart successfully with the change to %s%s", name, source, why)

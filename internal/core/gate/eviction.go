@@ -21,7 +21,8 @@ func checkEviction(input Input) *Block {
 		block.Message = blocked
 	case downtime != "" && !input.Policy.AcceptsDowntime():
 		block.Wait = requeststatus.Downtime
-		block.Message = downtime + "; add replicas, or allow the downtime with restart.downtime: Accept in the workload's policies"
+		block.Message = downtime + "; add replicas beyond maxUnavailable, " +
+			"or allow the downtime with restart.downtime: Accept in the workload's policies"
 	default:
 		return nil
 	}

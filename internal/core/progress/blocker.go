@@ -84,6 +84,13 @@ func (r *Rollout) DownStalePods(changes freshness.ChangeResults) (names []string
 	return names
 }
 
+// PodDownSince reports whether a Pod that was scheduled since some time is down.
+func (r *Rollout) PodDownSince(since time.Time) bool {
+	return slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool {
+		return r.isDown(&pod) && !pod.ScheduledAt.Before(since.Truncate(time.Second))
+	})
+}
+
 // isDown reports whether a Pod is not ready for another reason than a start that takes its usual time.
 func (r *Rollout) isDown(pod *freshness.Pod) bool {
 	if !pod.NotReady || pod.Terminating() {

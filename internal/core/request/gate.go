@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // maxRecheckInterval bounds the wait for a fixed time, because the clock may be adjusted meanwhile.
@@ -66,9 +67,13 @@ func (r restart) canaryInput() canary.Input {
 	if r.afterOverride.Canaries() > 0 {
 		effective = r.afterOverride
 	}
+	oldestPodAt := r.now
+	for i := range r.facts.Pods {
+		oldestPodAt = timeutil.Earliest(oldestPodAt, r.facts.Pods[i].CreatedAt)
+	}
 	return canary.Input{
 		Policy: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.facts.Rollout.Available,
-		OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
+		OverrideUnchecked: r.settings.OverrideUnchecked, OldestPodAt: oldestPodAt, Now: r.now,
 	}
 }
 

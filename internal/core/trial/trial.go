@@ -21,8 +21,12 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// crashRecheckInterval applies while a trial is open. The workload's status does not show that a Pod crashes.
-const crashRecheckInterval = 30 * time.Second
+// The workload's status does not show that a Pod crashes, so KICK polls during a trial. It polls faster while a Pod starts, to store a
+// crash before a user who has seen it deletes the canary.
+const (
+	crashRecheckInterval = 30 * time.Second
+	startRecheckInterval = 3 * time.Second
+)
 
 // Decision is one decision about a workload.
 type Decision struct {
@@ -69,8 +73,14 @@ func (d Decision) Trials() (next canary.Trials, recheckAt time.Time) {
 	if len(awaitedElsewhere(d.Facts)) > 0 || slices.ContainsFunc(next, isOpen) {
 		recheckAt = d.soak().EndsAt
 	}
-	if slices.ContainsFunc(next, func(trial v1alpha1.Trial) bool { return trial.Result == v1alpha1.TrialTrying }) {
-		recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(crashRecheckInterval))
+	for _, trial := range next {
+		switch {
+		case trial.Result != v1alpha1.TrialTrying:
+		case !trial.Troubled && d.rollout().NewPodNotReady():
+			recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(startRecheckInterval))
+		default:
+			recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(crashRecheckInterval))
+		}
 	}
 	return next, recheckAt
 }
@@ -126,10 +136,8 @@ func (d Decision) advance(trial v1alpha1.Trial) v1alpha1.Trial {
 }
 
 func (d Decision) showsTrouble(trial v1alpha1.Trial) bool {
-	crashes := slices.ContainsFunc(d.Facts.Pods, func(pod freshness.Pod) bool {
-		return pod.Crashing && !pod.Terminating() && !pod.ScheduledAt.Before(trial.Change.ChangedAt.Truncate(time.Second))
-	})
-	return crashes || d.Status.Phase == v1alpha1.PhaseFailed || d.Status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
+	down := d.rollout().PodDownSince(trial.Change.ChangedAt.Time)
+	return down || d.Status.Phase == v1alpha1.PhaseFailed || d.Status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
 }
 
 // isVoid reports whether a trial has ended without showing anything: its restart was never made, or has left no Pod to try the change.
@@ -182,8 +190,11 @@ func (d Decision) soak() progress.Soak {
 	if a.Stamp.Written() {
 		before = a.Restart.Before
 	}
-	current := progress.Rollout{State: d.Facts.Rollout, Snapshot: d.Facts.Snapshot, Now: d.Now}
-	return current.Soak(d.Facts.Policy.CanarySoak(), before, len(a.UnrelatedNotReady)+len(a.NotReadyNodes) > 0)
+	return d.rollout().Soak(d.Facts.Policy.CanarySoak(), before, len(a.UnrelatedNotReady)+len(a.NotReadyNodes) > 0)
+}
+
+func (d Decision) rollout() *progress.Rollout {
+	return &progress.Rollout{State: d.Facts.Rollout, Snapshot: d.Facts.Snapshot, Deadline: d.Facts.Policy.RolloutDeadline(), Now: d.Now}
 }
 
 func (d Decision) now() metav1.MicroTime {

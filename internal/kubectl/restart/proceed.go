@@ -99,7 +99,13 @@ func findCanaryGroup(
 			break
 		}
 	}
+	waitsByName := func(r *v1alpha1.KickRequest) bool {
+		return r.Namespace == key.Namespace && r.Status.Gate != nil && r.Status.Gate.Canary == key.ID().String()
+	}
 	switch {
+	case len(followers) == 0 && len(matching(waitsByName)) > 0:
+		err = fmt.Errorf("the canary %s has no KickRequest any more; fix the change, or restart each waiting workload with "+
+			"kubectl kick restart --override", key.ID())
 	case len(followers) == 0:
 		err = checkProceedWithoutFollowers(&named.Status, key.ID().String(), override)
 	case !canaryRestartStarted(&canary.Status, followers[0].Status.Gate):

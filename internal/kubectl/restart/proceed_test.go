@@ -20,8 +20,11 @@ func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
 	requests := []v1alpha1.KickRequest{
 		request("failed", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseFailed, CurrentRollout: restartRecord}), request("a", waitingFor("failed", "ClusterKickPolicy/p")),
 		request("frozen", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, CurrentRollout: restartRecord}), request("b", waitingFor("frozen", "KickPolicy/p")),
+		request("c", waitingFor("gone", "KickPolicy/p")),
 	}
-	for name, want := range map[string]string{"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started"} {
+	for name, want := range map[string]string{
+		"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started", "gone": "restart --override",
+	} {
 		if _, _, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: name}, false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}

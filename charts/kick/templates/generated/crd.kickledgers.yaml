@@ -166,7 +166,7 @@ spec:
                   format: date-time
                   type: string
                 troubled:
-                  description: troubled is true once a Pod has crashed with the change,
+                  description: troubled is true once a Pod was down with the change,
                     or the rollout was blocked. Losing its Pods then fails the canary.
                   type: boolean
               required:

@@ -1,0 +1,58 @@
+package histories
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+func (w *workload) scaleToZero() { w.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 }) }
+
+func TestAFollowerWithANewRequestWaitsForTheFailureOfAnEarlierKey(t *testing.T) {
+	s, small := withCanary(t)
+	s.rotate("2" + string(crashes))
+	s.c.advance(time.Hour)
+	small.scaleToZero()
+	s.changeKey("b")
+	s.w.deleteRequest()
+	s.c.advance(time.Hour)
+	s.expectCanaryFailed(s.w)
+	s.rotate("3")
+	s.c.advance(time.Hour)
+	s.expectFresh()
+}
+
+func TestACanaryThatIsStoppedBeforeItsDeadlineHasFailed(t *testing.T) {
+	for flaw, after := range map[defect]time.Duration{crashes: 25 * time.Second, staysNotReady: 2 * time.Minute} {
+		for name, stop := range map[string]func(*workload){
+			"scaled": (*workload).scaleToZero, "deleted": func(w *workload) { w.c.deleteWorkload(w) },
+		} {
+			t.Run(name+string(flaw), func(t *testing.T) {
+				s, small := withCanary(t)
+				small.timing.pull = 12 * time.Second
+				s.rotate("2" + string(flaw))
+				s.c.advance(after)
+				stop(small)
+				s.c.advance(time.Hour)
+				s.expectCanaryFailed(s.w)
+			})
+		}
+	}
+}
+
+func TestAFailureOutlivesTheCanaryAndItsCopy(t *testing.T) {
+	s, first := withCopies(t, 1, defaultQuiet)
+	s.copyTo("2"+string(crashes), "2", first, s.w)
+	s.c.advance(time.Hour)
+	s.c.deleteWorkload(first)
+	s.c.remove(first.localSource(db))
+	s.c.advance(3 * time.Hour)
+	s.expectCanaryFailed(s.w)
+	s.copyTo("3", "3", s.w)
+	s.c.advance(3 * time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	if record := s.c.records().Get(sourceKey(first.localSource(db))); record != nil {
+		t.Errorf("no copy has the content any more, and the record stays: %+v", record)
+	}
+}
