@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -13,6 +14,7 @@ func TestPromisesInHostileHistories(t *testing.T) { checkPromises(t, true) }
 
 func checkPromises(t *testing.T, hostile bool) {
 	var histories, restarts, revocations, hazards int
+	excused := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		g := newGenerator(t, hostile)
 		t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
@@ -25,8 +27,13 @@ func checkPromises(t *testing.T, hostile bool) {
 		restarts += len(g.trace.Patches)
 		revocations += len(g.trace.Revocations)
 		hazards += len(g.trace.Hazards)
+		g.trace.Hazards = nil
+		for _, broken := range g.trace.Broken() {
+			promise, _, _ := strings.Cut(broken, ":")
+			excused[promise]++
+		}
 	})
-	t.Logf("%d histories, %d restarts, %d revocations, %d hazards", histories, restarts, revocations, hazards)
+	t.Logf("%d histories, %d restarts, %d revocations, %d hazards, which excuse: %v", histories, restarts, revocations, hazards, excused)
 	if tried := restarts > 0 && revocations > 0 && hostile == (hazards > 0); usesDefaults() && !tried {
 		t.Error("the histories have not tried what they are for")
 	}
