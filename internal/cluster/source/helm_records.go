@@ -101,7 +101,7 @@ func (r *ReleaseRecords) read(ctx context.Context, key Key) (record helm.Record,
 	case apierrors.IsForbidden(err):
 		return record, "", errors.New("KICK has no permission to get it")
 	case err != nil:
-		return record, "", errors.New("the API server did not return it")
+		return helm.Record{Unanswered: true}, "", errors.New("the API server did not return it")
 	}
 	r.unpacking <- struct{}{}
 	defer func() { <-r.unpacking }()

@@ -226,3 +226,18 @@ func TestTheDescriptionShowsThatASupersededRevisionHadFailed(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailingAPIServerNeverEndsTheWaitForHelm(t *testing.T) {
+	forbidden := apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no role"))
+	for err, waits := range map[error]bool{errors.New("down"): true, forbidden: false} {
+		start := time.Unix(1000, 0)
+		revision := storedIn(v1alpha1.Secret, "1")
+		revision.Status = "pending-upgrade"
+		revision.WrittenAt = start
+		revision.Record = (&recordServer{err: err}).records().Get(t.Context(), "shop", revision, start)
+		release := helm.Release{Revisions: []helm.Revision{revision}, RecordsLoaded: true}
+		if block := release.Check(helm.Input{Deadline: time.Hour, Now: start.Add(time.Minute)}); (block != nil) != waits {
+			t.Errorf("%v: got %+v", err, block)
+		}
+	}
+}

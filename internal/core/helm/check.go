@@ -17,7 +17,7 @@ import (
 // second. If KICK reads the write of a release only together with a later removal of a key, both changes wait for the release.
 
 const (
-	// readErrorTimeout is how long a record that cannot be read blocks a restart.
+	// readErrorTimeout is how long a malformed or forbidden record blocks a restart.
 	readErrorTimeout = 30 * time.Second
 	// hookTimestampTolerance is how much later than the last write of a record the timestamp of a hook's change can be. Both times are
 	// rounded.
@@ -279,16 +279,19 @@ func (r Release) failedRevisionMessage(source sourceref.Source, failed *Revision
 		source.DisplayName(), failed.Number, r.ID, outcome, source.Kind)
 }
 
-// checkReadErrors waits briefly for a record that cannot be read, because the error may be temporary.
+// checkReadErrors waits until the API server answers, and then briefly for a record that is malformed or forbidden.
 func (r Release) checkReadErrors(needed []Revision, now time.Time) *Block {
 	for _, revision := range slices.Backward(needed) {
 		if revision.Record == nil || revision.Record.ReadError == "" {
 			continue
 		}
+		waitsUntil := fmt.Sprintf("KICK cannot read the record of revision %d of the Helm release %s: %s; "+
+			"the restart waits for that revision until ", revision.Number, r.ID, revision.Record.ReadError)
+		if revision.Record.Unanswered {
+			return &Block{requeststatus.HelmInProgress, waitsUntil + "a read succeeds", now.Add(RetryAfter)}
+		}
 		if end := revision.Record.ReadErrorSince.Add(readErrorTimeout); now.Before(end) {
-			return &Block{requeststatus.HelmInProgress, fmt.Sprintf(
-				"KICK cannot read the record of revision %d of the Helm release %s: %s; the restart waits for that revision until %s",
-				revision.Number, r.ID, revision.Record.ReadError, end.UTC().Format(time.RFC3339)),
+			return &Block{requeststatus.HelmInProgress, waitsUntil + end.UTC().Format(time.RFC3339),
 				timeutil.Earliest(end, now.Add(RetryAfter))}
 		}
 	}

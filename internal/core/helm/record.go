@@ -41,6 +41,8 @@ type Record struct {
 	// ReadError says why the record cannot be read, empty if it can. ReadErrorSince is when the first read failed.
 	ReadError      string
 	ReadErrorSince time.Time
+	// Unanswered is true if the read itself has failed. Such an error says nothing about the record.
+	Unanswered bool
 }
 
 // writes reports whether the revision writes a source, by a hook or a manifest.
