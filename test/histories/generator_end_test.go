@@ -13,6 +13,7 @@ import (
 func (g *generator) end() {
 	c := g.c
 	c.failOneIn = 0
+	c.kubeletLag = 0
 	c.deniesRestarts = false
 	g.leaveOneManager()
 	if noted := g.trace.Policies[len(g.trace.Policies)-1]; noted.Suspended || noted.DryRun {

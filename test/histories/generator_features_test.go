@@ -107,9 +107,10 @@ func (g *generator) addJobs(*rapid.T) {
 
 // addCopies has a tool copy new content to the Secret db of each namespace, with one canary for all copies.
 func (g *generator) addCopies(t *rapid.T) {
-	staged := oneIn(t, "canary namespace", 2)
+	staged := oneIn(t, "canary namespace", 2) && g.hostile
 	if staged {
 		g.fixed.Restart.CanaryNamespaces = &metav1.LabelSelector{MatchLabels: map[string]string{"name": namespace}}
+		g.trace.onPatch = g.noteDownFollower
 	}
 	g.fixed.Restart.SharedSources = []string{"secret/db"}
 	g.c.kubeletLag = 0 // A canary would pass with old content. The trace has that hazard only for the canary's own copy.
@@ -129,4 +130,12 @@ func (g *generator) addCopies(t *rapid.T) {
 		}
 	}
 	g.addAction(3, replicate)
+}
+
+// noteDownFollower notes the hazard of canaryNamespaces: a workload elsewhere that is down does not wait for a blocked canary, and the
+// canary does not wait for that workload.
+func (g *generator) noteDownFollower(w *workload) {
+	if w.key.namespace() != namespace && !slices.ContainsFunc(w.live(), func(p *pod) bool { return p.ready }) {
+		g.trace.hazard(db)
+	}
 }

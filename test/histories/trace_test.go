@@ -20,6 +20,8 @@ type tracer struct {
 	judge.Trace
 	c       *cluster
 	serving map[*pod]*judge.Serving
+	// onPatch is called before a restart is noted, unless it is nil.
+	onPatch func(*workload)
 }
 
 func newTracer(c *cluster) *tracer {
@@ -84,6 +86,9 @@ func (t *tracer) act(w *workload, kind judge.ActKind) {
 
 func (t *tracer) patched(m *manager, w *workload) {
 	t.c.logf("%s restarts %s", m, w.key)
+	if t.onPatch != nil {
+		t.onPatch(w)
+	}
 	t.Patches = append(t.Patches, judge.Patch{At: t.c.now, Workload: t.stateOf(w), All: t.all()})
 }
 
