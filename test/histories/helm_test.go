@@ -204,7 +204,7 @@ func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
 		values: good.values, status: "pending-rollback", description: description, hooks: good.hooks, rollbackTo: good.number,
 	})
 	for _, name := range chartSources {
-		ch.c.after(roundTrip, func() { ch.c.trace.hazard(name) })
+		ch.c.trace.hazard(name)
 	}
 	if u.rollbackFails {
 		ch.c.after(roundTrip, func() {
