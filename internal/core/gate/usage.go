@@ -134,6 +134,6 @@ func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) s
 	if unnamed > 0 {
 		holders = append(holders, textutil.Plural(unnamed, "restart in another namespace", "restarts in other namespaces"))
 	}
-	return fmt.Sprintf("waiting for other restarts to finish: the %s is reached; at the last check it was held by %s",
+	return fmt.Sprintf("waiting for other restarts to finish: the %s is reached, and at the last check it was held by %s",
 		name, strings.Join(holders, ", and by "))
 }
