@@ -26,7 +26,7 @@ type concurrencyLimiter struct {
 // slot is the permission of one workload to restart.
 type slot struct {
 	claim gate.ConcurrencyClaim
-	// started is false until the request shows the restart.
+	// started is false until the patch is sent, or the request shows the restart.
 	started bool
 	// patchedAt is when this leader has written the stamp, zero if it has not. After denials that is long after the time in the stamp.
 	patchedAt time.Time
@@ -185,11 +185,12 @@ func (l *concurrencyLimiter) hold(key workload.Key, claim gate.ConcurrencyClaim)
 	l.dispatch(workload.Key{})
 }
 
-// notePatch notes that the stamp of a restart was written.
+// notePatch notes that the stamp of a restart was written, or may have been.
 func (l *concurrencyLimiter) notePatch(key workload.Key, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if held, granted := l.slots[key]; granted {
+		held.started = true
 		held.patchedAt = now
 		l.slots[key] = held
 	}

@@ -362,6 +362,9 @@ func (r *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest,
 		r.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: message, Until: r.Clock.Now().Add(denialRetryInterval)}
 		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeDenied)
 		return ctrl.Result{RequeueAfter: time.Millisecond}, nil
+	case isOutcomeUnknown(err) && !queue.IsWriteConflict(err):
+		r.limiter.notePatch(target.Key, r.Clock.Now())
+		return ctrl.Result{}, err
 	default:
 		return ctrl.Result{}, err
 	}

@@ -34,7 +34,7 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 			return nil, err
 		}
 		status := statusOf(kickRequest)
-		recorded := requeststatus.Restarting(status)
+		recorded := requeststatus.Restarting(status) || justPatched(status, target)
 		if unfollowed := !until.IsZero() && !follows(status, target); !recorded && !unfollowed {
 			continue
 		}
@@ -53,6 +53,12 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 		running[target.Key] = claim
 	}
 	return running, nil
+}
+
+// justPatched reports whether a decided restart is on the template, and its status does not say so yet. It may still show a denial.
+func justPatched(status *v1alpha1.KickRequestStatus, target *workload.Workload) bool {
+	decided := status.CurrentRollout
+	return decided != nil && decided.Stamp != "" && !decided.Issued && decided.Stamp == target.Stamp()
 }
 
 // holdUnrecorded keeps the slot of a running restart that its request does not follow. It returns the deadline of the running restart,

@@ -173,6 +173,9 @@ func (w writer) Patch(ctx context.Context, object client.Object, patch client.Pa
 		if rest := withoutStamp(patched); !bytes.Equal(rest, withoutStamp(current)) {
 			c.fail("the patch changes more than restartedAt: %s", rest)
 		}
+		if c.losesRestartAnswers {
+			return errNetwork
+		}
 		return nil
 	})
 }

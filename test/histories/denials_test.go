@@ -30,6 +30,11 @@ func TestADeniedPatchDoesNotCostARolloutItsPlace(t *testing.T) {
 			s.c.advance(2 * time.Minute)
 			s.w.deleteRequest()
 		},
+		"the answer to the patch is lost, and the request is deleted": func(s *scenario, _ *manager) {
+			s.c.losesRestartAnswers = true
+			s.c.trace.onPatch = func(w *workload) { s.c.after(0, w.deleteRequest) }
+			s.rotate("2")
+		},
 		"the status cannot be written after the retry": func(s *scenario, m *manager) {
 			denyFor(s, time.Second, func() { s.rotate("2") })
 			m.beforeWrite = func() {
@@ -66,5 +71,32 @@ func TestADeniedPatchDoesNotCostARolloutItsPlace(t *testing.T) {
 				t.Errorf("%s\n%d restarts, and %s has the stamp %q", s.c.recentLog(), s.restarts(), other.key, other.spec.id.stamp)
 			}
 		})
+	}
+}
+
+// The judge checks the limit. The seeds vary which workload the next leader reconciles first.
+func TestANewLeaderCountsARestartThatStillShowsItsDenial(t *testing.T) {
+	for seed := range uint64(8) {
+		s := newScenario(t, v1alpha1.Deployment, seed)
+		s.c.create(workloadKey{v1alpha1.Deployment, "other"}, workloadSpec{replicas: 3}, fastTiming)
+		s.c.restartLimit = 1
+		s.c.trace.Limit = 1
+		m := s.startLeader()
+		s.c.advance(time.Minute)
+		s.rotate("2")
+		s.c.advance(time.Hour)
+		s.c.deniesRestarts = true
+		s.rotate("3")
+		s.c.advance(10 * time.Second)
+		s.c.deniesRestarts = false
+		m.beforeWrite = func() {
+			if s.restarts() > 2 {
+				m.stop()
+				s.c.after(0, func() { s.startLeader() })
+			}
+		}
+		s.c.advance(time.Hour)
+		s.expectRestarts(4)
+		s.c.askJudge()
 	}
 }

@@ -33,6 +33,12 @@ func (g *generator) end() {
 			s.partition = 0
 			s.id.imageMissing = false
 		})
+		for _, p := range w.live() {
+			if !w.parallel && p.revision.id.imageMissing { // Its controller never replaces such a Pod.
+				w.deletePod(p)
+				w.resync()
+			}
+		}
 	}
 	if c.chart != nil {
 		c.chart.upgrade(upgrade{values: c.chart.currentValues()})
@@ -72,7 +78,10 @@ func (w *workload) followAdvice() {
 	}
 	for _, p := range w.live() {
 		awaited := reasonOf(&r.Status) == v1alpha1.ReasonAwaitingManualReplacement
-		blocks := !p.ready && strings.Contains(r.Status.Ready().Message, p.name)
+		message := r.Status.Ready().Message
+		anyUnready := r.Status.Phase == v1alpha1.PhaseFailed && strings.Contains(message, "until you delete it")
+		named := anyUnready || strings.Contains(message, p.name)
+		blocks := !p.ready && named
 		if awaited || blocks {
 			w.deletePod(p)
 			w.resync()

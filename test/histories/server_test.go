@@ -74,6 +74,8 @@ type cluster struct {
 	managers []*manager
 	journal
 	trace *tracer
+	// losesRestartAnswers is true if restarts arrive, and their answers do not.
+	losesRestartAnswers bool
 	// failOneIn is how seldom a call of a manager fails, zero for never. kubeletLag is how far the caches of the kubelets are behind.
 	failOneIn  int
 	kubeletLag time.Duration

@@ -33,7 +33,7 @@ func (t *tracer) delayed(by time.Duration) { t.Lag = max(t.Lag, by+tolerance) }
 
 func (t *tracer) sourceWritten(name sourceref.Source) {
 	write := judge.Write{At: t.c.now, Source: name.String(), Content: t.c.content(name).data, BeforePods: len(t.c.workloads) == 0}
-	if t.restoresContentOfHazard(write) {
+	if t.keepsContentOfHazard(write) {
 		t.hazard(name)
 	}
 	t.Writes = append(t.Writes, write)
@@ -63,16 +63,28 @@ func (t *tracer) specChanged(w *workload, before workloadSpec) {
 	}
 }
 
-// restoresContentOfHazard reports whether a write only creates a source again with content that has met a hazard, as a Helm hook does.
-func (t *tracer) restoresContentOfHazard(write judge.Write) bool {
+// keepsContentOfHazard reports whether a write leaves in place what has met a hazard: all content, as a Helm hook does, or a key.
+func (t *tracer) keepsContentOfHazard(write judge.Write) bool {
 	for _, earlier := range slices.Backward(t.Writes) {
 		if earlier.Source == write.Source && earlier.Content != nil {
-			return maps.Equal(earlier.Content, write.Content) && slices.ContainsFunc(t.Hazards, func(hazard judge.Hazard) bool {
+			keeps := maps.Equal(earlier.Content, write.Content) || t.keepsMissedKey(earlier, write)
+			return keeps && slices.ContainsFunc(t.Hazards, func(hazard judge.Hazard) bool {
 				return hazard.Source == write.Source && !hazard.At.Before(earlier.At)
 			})
 		}
 	}
 	return false
+}
+
+// keepsMissedKey reports whether a container reads one key, and lacks a value that two writes have in common.
+func (t *tracer) keepsMissedKey(earlier, write judge.Write) bool {
+	missed := func(read judge.Read) bool {
+		value := write.Content[read.Key]
+		return read.Source == write.Source && value == earlier.Content[read.Key] && value != read.Content[read.Key]
+	}
+	return slices.ContainsFunc(t.c.sortedWorkloads(), func(w *workload) bool {
+		return slices.ContainsFunc(w.pods, func(p *pod) bool { return slices.ContainsFunc(readsOf(p), missed) })
+	})
 }
 
 func (t *tracer) hazard(name sourceref.Source) {

@@ -371,7 +371,7 @@ var _ = Describe("A rollout that does not end", func() {
 		Eventually(func(g Gomega) {
 			ready := existingRequest(ctx, w).Status.Ready()
 			g.Expect(ready.Reason).To(Equal(v1alpha1.ReasonRolloutBlocked))
-			g.Expect(ready.Message).To(MatchRegexp(`Pod web-\d is not ready; .*delete that Pod`))
+			g.Expect(ready.Message).To(MatchRegexp(`Pod web-\d is not ready; .*delete Pod`))
 		}).WithContext(ctx).WithTimeout(2*time.Minute + pollTimeout).Should(Succeed())
 		Expect(revisions(ctx, w)).To(Equal(3), "a further restart would replace no Pod")
 	}, NodeTimeout(pollTimeout*4))

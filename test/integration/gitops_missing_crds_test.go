@@ -128,7 +128,8 @@ var _ = Describe("Requests that wait for their owner", func() {
 		costs := testbed.AuditFilter{User: kickUser, Match: func(e testbed.AuditEvent) bool {
 			// Of earlier specs something may still be written: the counts of their policies, and how often an event repeated.
 			here := e.Namespace == "" || isAboutNamespace(e, namespace) || isAboutNamespace(e, plane)
-			return here && e.Resource != "leases" && e.Verb != "watch"
+			periodic := e.Resource == "leases" || e.Resource == "validatingwebhookconfigurations"
+			return here && !periodic && e.Verb != "watch"
 		}}
 		settled(ctx, selectAllPolicy(namespace), waiting, 1)
 		Eventually(func(g Gomega) { // until the last events are written

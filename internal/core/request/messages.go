@@ -27,7 +27,7 @@ const (
 	notBegunFormat = "the rollout has not begun; %s; " +
 		"check that the workload's controller runs, and that no quota refuses the new revision"
 	cannotStartFormat = "the new Pods of the restart cannot start; %s; fix the cause, and the restart continues"
-	stillDownFormat   = "Pod %s was down before the restart, and blocks it; %s; fix that Pod, and the restart continues"
+	stillDownFormat   = "Pod %s was down before the restart, and blocks it; %s; fix Pod %[1]s, and the restart continues"
 	// undoAdvice is only for somebody else's rollout.
 	undoAdvice           = "fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale"
 	rolloutBlockedFormat = "no Pod of the current rollout has started, and a restart cannot fix that; %s; " + undoAdvice
@@ -37,7 +37,7 @@ const (
 	podsCrashingFormat = "the new Pods are crashing after the restart; %s; " +
 		"if the new value is the cause, fix the Secret or ConfigMap and KICK restarts the workload again"
 	blockedByPodFormat = "the workload's controller does not replace any Pod while Pod %s is not ready; %s; " +
-		"delete that Pod to let the rollout continue"
+		"delete Pod %[1]s to let the rollout continue"
 )
 
 // maxRolloutMessage leaves room for the advice in a message.
