@@ -56,3 +56,18 @@ func TestAFailureOutlivesTheCanaryAndItsCopy(t *testing.T) {
 		t.Errorf("no copy has the content any more, and the record stays: %+v", record)
 	}
 }
+
+// The follower has the label, so it should try the next change first. But it waits for the failed canary, which that change may fix.
+func TestAFailedCanaryDoesNotWaitForItsOwnFollower(t *testing.T) {
+	s, small := withCanary(t)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = small.spec.id.layout })
+	s.c.advance(time.Hour)
+	small.timing.stuck = true
+	s.changeKey("a")
+	s.w.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+	s.w.store()
+	s.c.write(cfg, map[string]string{"a": contentMark + "-2"})
+	s.c.advance(time.Hour)
+	s.expectRestarts(2)
+	s.expectCanaryFailed(s.w)
+}

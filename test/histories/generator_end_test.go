@@ -31,6 +31,7 @@ func (g *generator) end() {
 		w.updateSpec(func(s *workloadSpec) {
 			s.paused = false
 			s.partition = 0
+			s.replicas = max(1, s.replicas)
 			s.id.imageMissing = false
 		})
 		for _, p := range w.live() {

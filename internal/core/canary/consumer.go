@@ -122,3 +122,15 @@ func (c *Consumer) blockedExternally() bool {
 	}
 	return stage == requeststatus.BlockedExternally || stage == requeststatus.RestartDenied || stage == requeststatus.AwaitingRollout
 }
+
+// blockedByCanary reports whether the consumer waits for another one that has failed as a canary, or lacks its copy.
+func (c *Consumer) blockedByCanary(other Consumer) bool {
+	switch {
+	case c.stage() != requeststatus.BlockedExternally, c.Request.Status.Gate == nil:
+		return false
+	case other.Namespace == c.Namespace:
+		return other.String() == c.Request.Status.Gate.Canary
+	default:
+		return other.UID == c.Request.Status.Gate.CanaryUID
+	}
+}

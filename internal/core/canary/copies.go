@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/timeutil"
@@ -88,17 +87,7 @@ func (c Copies) blockedByConsumer() (blocked []ID) {
 		consumers = append(consumers, other.Consumers...)
 	}
 	for _, consumer := range consumers {
-		if consumer.stage() != requeststatus.BlockedExternally || consumer.Request.Status.Gate == nil || !consumer.HasCanaryLabel {
-			continue
-		}
-		gate := consumer.Request.Status.Gate
-		isItsCanary := func(other Consumer) bool {
-			if other.Namespace == consumer.Namespace {
-				return other.String() == gate.Canary
-			}
-			return other.UID == gate.CanaryUID
-		}
-		if slices.ContainsFunc(consumers, isItsCanary) {
+		if consumer.HasCanaryLabel && slices.ContainsFunc(consumers, consumer.blockedByCanary) {
 			blocked = append(blocked, consumer.ID)
 		}
 	}

@@ -147,9 +147,14 @@ func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
 // only if it has the canary label, or if no candidate reads those keys.
 func (p *Peers) peersOf(candidates []candidate, source sourceref.Source, input Input) (peers []Peer) {
 	anyReader := slices.ContainsFunc(candidates, func(c candidate) bool { return c.readsChangedKey && !c.HasCanaryLabel })
+	retrying := awaitedAndStale(candidates, source)
 	for _, c := range candidates {
 		if c.readsChangedKey || c.HasCanaryLabel || !anyReader {
-			peers = append(peers, p.peerOf(c, source, input))
+			peer := p.peerOf(c, source, input)
+			if peer.State == Blocked && c.ID != p.Self && slices.ContainsFunc(retrying, c.blockedByCanary) {
+				peer.State = NotAffected // As the canary, it would block the restart that it waits for.
+			}
+			peers = append(peers, peer)
 		}
 	}
 	isSelfOnDelete := func(peer Peer) bool { return peer.ID == p.Self && peer.OnDelete }
@@ -163,6 +168,26 @@ func (p *Peers) peersOf(candidates []candidate, source sourceref.Source, input I
 		})
 	}
 	return peers
+}
+
+// awaitedAndStale returns the candidates that others name as their failed canary, and that need a restart for the change.
+func awaitedAndStale(candidates []candidate, source sourceref.Source) (found []Consumer) {
+	awaited := map[string]bool{}
+	for _, c := range candidates {
+		if c.stage() == requeststatus.BlockedExternally && c.Request.Status.Gate != nil {
+			awaited[cmp.Or(c.Request.Status.Gate.Canary, string(c.Request.Status.Gate.CanaryUID))] = true
+		}
+	}
+	if len(awaited) == 0 {
+		return nil
+	}
+	for _, c := range candidates {
+		named := awaited[c.String()] || awaited[string(c.UID)]
+		if named && c.needsRestart(freshness.Changes{source: c.changedAt}) {
+			found = append(found, *c.Consumer)
+		}
+	}
+	return found
 }
 
 // Bypasses lists the canaries of a restart's changes that a user has bypassed with kubectl kick proceed.

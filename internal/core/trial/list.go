@@ -73,7 +73,7 @@ func Migrate(stored canary.Trials, requests []*v1alpha1.KickRequest) canary.Tria
 func fromHistory(r *v1alpha1.KickRequest) (trials canary.Trials) {
 	records := r.Status.History
 	last := cmp.Or(r.Status.CurrentRollout, &v1alpha1.Rollout{})
-	if last.Draft != nil && requeststatus.StageOf(&r.Status) != requeststatus.RestartDenied {
+	if last.Draft != nil && requeststatus.Restarting(&r.Status) {
 		records = slices.Concat([]v1alpha1.RestartRecord{*last.Draft}, records)
 	}
 	for i, record := range records {

@@ -1,6 +1,7 @@
 package trial_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -40,10 +41,11 @@ func TestReplacingTrialsByTheSameOnesKeepsTheOrder(t *testing.T) {
 	}
 }
 
-func TestADeniedRestartIsNoTrialToMigrate(t *testing.T) {
-	for reason, want := range map[string]int{v1alpha1.ReasonStamping: 1, v1alpha1.ReasonRestartDenied: 0} {
+func TestADeniedOrPostponedRestartIsNoTrialToMigrate(t *testing.T) {
+	for reason, want := range map[string]int{v1alpha1.ReasonStamping: 1, v1alpha1.ReasonRestartDenied: 0, v1alpha1.ReasonAwaitingCanary: 0} {
+		phase := cmp.Or(requeststatus.WaitFor(reason).Phase, v1alpha1.PhaseExecuting)
 		r := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
-			Phase: v1alpha1.PhaseExecuting, Conditions: requeststatus.Conditions(v1alpha1.PhaseExecuting, reason, 0),
+			Phase: phase, Conditions: requeststatus.Conditions(phase, reason, 0),
 			CurrentRollout: &v1alpha1.Rollout{Draft: &v1alpha1.RestartRecord{Sources: []v1alpha1.SourceChange{{Name: "db"}}}},
 		}}
 		if got := trial.Migrate(nil, []*v1alpha1.KickRequest{r}); len(got) != want {
