@@ -36,8 +36,11 @@ func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err 
 	plugin, err := filepath.Abs("../../bin/kubectl-kick")
 	Expect(err).NotTo(HaveOccurred())
 	Expect(plugin).To(BeAnExistingFile(), "run `make build`")
+	home, err := os.MkdirTemp("", "kick-home") // Cleanups run the plugin too, and Ginkgo exits if one of them calls TempDir.
+	Expect(err).NotTo(HaveOccurred())
+	defer func() { Expect(os.RemoveAll(home)).To(Succeed()) }()
 	command := exec.CommandContext(ctx, plugin, arguments...)
-	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + GinkgoT().TempDir(), "PATH=" + os.Getenv("PATH")}
+	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + home, "PATH=" + os.Getenv("PATH")}
 	var out, errOutput bytes.Buffer
 	command.Stdout = &out
 	command.Stderr = &errOutput
