@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -127,7 +128,11 @@ var _ = Describe("The limit on concurrent restarts", func() {
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, other)
 		Expect(pluginOutput(ctx, "status", "-n", source.Namespace, "-o", "wide")).To(ContainSubstring("held by deployment/w"))
 		Eventually(func() string { return pluginOutput(ctx, "status", "-n", source.Namespace, "-o", "wide") }).WithContext(ctx).
-			Should(And(ContainSubstring(v1alpha1.ReasonRolloutBlocked), ContainSubstring("raise the quota")))
+			Should(And(ContainSubstring(v1alpha1.ReasonRolloutBlocked), ContainSubstring("refuses the new Pods")))
+		Expect(stuck).To(ContainElement(WithTransform(func(w client.Object) string {
+			explanation := pluginOutput(ctx, "explain", "deployment/"+w.GetName(), "-n", source.Namespace)
+			return strings.Join(strings.Fields(explanation), " ") // The lines are wrapped.
+		}, ContainSubstring("raise the quota"))))
 		Expect(pluginOutput(ctx, "status", "-n", source.Namespace)).To(ContainSubstring(v1alpha1.ReasonConcurrencyLimit),
 			"a blocked rollout keeps its place in its own namespace")
 	}, NodeTimeout(pollTimeout*4))
