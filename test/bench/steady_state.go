@@ -160,7 +160,7 @@ func idle(ctx context.Context, b *bench) error {
 	}
 	b.report.Traffic["idle"] = traffic
 	name := fmt.Sprintf("idle %s, %d requests wait", b.options.idle, len(keys))
-	b.report.add(name, "requests except watches and the lease", float64(traffic.Total()), "").atMost(0)
+	b.report.add(name, "requests except watches, health checks and the lease", float64(traffic.Total()), "").atMost(0)
 	b.report.add(name, "CPU", 100*(after.CPU-before.CPU).Seconds()/b.options.idle.Seconds(), "% of a core").atMost(0.5)
 	b.report.add(name, "RSS", mebibytes(after.RSS), "MiB")
 	if err := b.reportUsage(name); err != nil {

@@ -19,8 +19,8 @@ const (
 // idleAfter is how long KICK has to send no request before its work counts as done. It exceeds every delay that batches writes.
 const idleAfter = 4 * time.Second
 
-// Traffic counts KICK's requests by verb and resource. It leaves out watches, the Lease with its events, and reviews for the metrics
-// endpoint, because changes in the cluster do not cause them.
+// Traffic counts KICK's requests by verb and resource. It leaves out watches, the Lease with its events, the periodic health checks
+// and reviews for the metrics endpoint, because changes in the cluster do not cause them.
 type Traffic map[string]int
 
 // trafficSince counts since a mark.
@@ -44,12 +44,13 @@ func (m *manager) trafficUntil(mark testbed.AuditMark, end time.Time) (Traffic, 
 
 func counts(event testbed.AuditEvent) bool {
 	switch event.Resource {
-	case "leases", "tokenreviews", "subjectaccessreviews":
+	case "leases", "tokenreviews", "subjectaccessreviews", "validatingwebhookconfigurations":
 		return false
 	case "events":
 		return event.Namespace != kickNamespace
 	default:
-		return event.Verb != "watch"
+		isHealthCheck := event.Resource == "kickrequests" && strings.Contains(event.URI, "dryRun=")
+		return event.Verb != "watch" && !isHealthCheck
 	}
 }
 
