@@ -56,6 +56,7 @@ var _ = Describe("A team that is new to KICK", func() {
 		Eventually(func(g Gomega) {
 			ledger := &v1alpha1.KickLedger{ObjectMeta: metadata(kickNamespace, namespace)}
 			refresh(ctx, ledger)
+			refresh(ctx, source) // The deletion of the namespace may write it after the change.
 			g.Expect(ledger.Records).To(ConsistOf(And(HaveField("ResourceVersion", source.ResourceVersion), HaveField("Pending", false))))
 		}).WithContext(ctx).Should(Succeed())
 		Expect(os.ReadFile(leader(ctx).Log)).NotTo(ContainSubstring("namespace " + namespace + " because it is being terminated"))
