@@ -109,6 +109,13 @@ func (f *fixture) call(call, name string, do func() error) error {
 // becomeLeader starts a new leader with empty in-memory state.
 func (f *fixture) becomeLeader(limit int) {
 	f.t.Helper()
+	f.startStandby(limit)
+	f.BecomeLeader()
+}
+
+// startStandby starts a replica that has yet to win the election.
+func (f *fixture) startStandby(limit int) {
+	f.t.Helper()
 	c := interceptor.NewClient(f.client, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 			do := func() error { return c.Get(ctx, key, object, options...) }

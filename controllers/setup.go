@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -126,7 +127,13 @@ type Controllers struct {
 	restarts *restarts.Controller
 	policies *policies.Controller
 	failures *failureReporter
+	// leaderSince returns the time of its first call, because a reconcile may be faster than BecomeLeader.
+	leaderSince func() time.Time
 }
+
+// BecomeLeader records when the replica has won the election. Earlier changes were another leader's to check, however long this replica
+// has been a standby.
+func (c *Controllers) BecomeLeader() { c.leaderSince() }
 
 // SetupWithManager adds the controllers to a manager.
 func SetupWithManager(mgr ctrl.Manager, options Options) error {
@@ -169,8 +176,11 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		c.restarts.EnqueueWaitingForOwners(ctx)
 		c.policies.EnqueueGitOpsPolicies(ctx)
 	}
-	progress := manager.RunnableFunc(func(ctx context.Context) error { return c.reportProgress(ctx, time.Tick(progressPeriod)) })
-	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(c.Flusher), mgr.Add(progress), mgr.Add(c.failures),
+	lead := manager.RunnableFunc(func(ctx context.Context) error {
+		c.BecomeLeader()
+		return c.reportProgress(ctx, time.Tick(progressPeriod))
+	})
+	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(c.Flusher), mgr.Add(lead), mgr.Add(c.failures),
 		c.Changes.AddTo(mgr), c.Restarts.AddTo(mgr), c.Policies.AddTo(mgr), c.Notifications.AddTo(mgr))
 }
 
@@ -192,12 +202,12 @@ func New(cluster Cluster, options Options) *Controllers {
 	if resolver.WithoutSecrets {
 		resolver.Sources.SecretsOnlyIn = options.Namespace
 	}
-	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock)}
+	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock), leaderSince: sync.OnceValue(now)}
 	c.restarts = restarts.New(restarts.Config{
 		Client: cluster.Client, Ledger: store, Clock: options.Clock, MaxConcurrent: options.MaxConcurrentRestarts, Workers: options.Workers,
 		Gatherer: &facts.Gatherer{
 			Resolver: resolver, Owners: cluster.Owners, Mounts: cluster.Mounts, Now: now, LocalClock: cluster.Clock, StartedAt: now(),
-			Releases: &source.ReleaseRecords{Sources: resolver.Sources}, ComparesCopies: true,
+			Releases: &source.ReleaseRecords{Sources: resolver.Sources}, ComparesCopies: true, LeaderSince: c.leaderSince,
 		},
 		Settings: request.Settings{
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,

@@ -92,6 +92,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	for at, object := range c.objects {
 		m.cache[at] = slim(object)
 	}
+	kick.BecomeLeader()
 	m.ledger = kick.Ledger
 	m.changes = startLoop(m, kick.Changes)
 	m.restarts = startLoop(m, kick.Restarts)

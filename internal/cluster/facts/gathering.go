@@ -43,6 +43,8 @@ type Gatherer struct {
 	LocalClock clock.PassiveClock
 	// StartedAt is when this process started.
 	StartedAt time.Time
+	// LeaderSince returns when this process became the leader. It is nil in the plugin.
+	LeaderSince func() time.Time
 }
 
 // Gathering collects the facts of one decision. The cached objects and the workload's Pods come first. Facts about other objects follow
@@ -97,7 +99,9 @@ func (g *Gathering) readWorkload(ctx context.Context) (err error) {
 	SetWorkload(&g.Facts, g.Workload)
 	g.Facts.Trials = g.Resolver.trialsIn(g.Facts.Namespace).By(g.Workload.Key.ID())
 	g.Facts.WrittenBeforeTemplate = freshness.Changes{}
-	g.Facts.LeaderSince = g.StartedAt
+	if g.LeaderSince != nil {
+		g.Facts.LeaderSince = g.LeaderSince()
+	}
 	g.Facts.HadOpenRequest = g.ReconcileCache.requestOpen
 	g.Facts.ProgressedAt = time.Time{}
 	if g.WatchState.isFor(g.Workload) {
