@@ -67,6 +67,7 @@ linters:
           - github.com/kick-dev/kick/internal/core
           - bytes$
           - cmp$
+          - compress/gzip$
           - crypto/ecdsa$
           - crypto/elliptic$
           - crypto/hmac$

@@ -2,26 +2,50 @@ package credential
 
 import (
 	"bytes"
-	"encoding/base64"
-	"encoding/hex"
+	"crypto/sha256"
 	"fmt"
-	"html"
+	"iter"
 	"slices"
-	"strconv"
 )
 
-// MinLength is the length of the shortest value that can be searched for. A shorter one occurs in unrelated text by chance.
-const MinLength = 8
+const (
+	// MinLength is the length of the shortest value that can be searched for. A shorter one occurs in unrelated text by chance.
+	MinLength = 8
+	// MaxUnpackedSize is how many bytes of a gzip file are unpacked and searched.
+	MaxUnpackedSize = 16 << 20
 
-// maxLayers is how many encodings may enclose a value: Docker's auth in a JSON string in base64 has three.
-const maxLayers = 3
+	// maxUnpackedTotal limits all gzip files of one text together, because files inside files multiply.
+	maxUnpackedTotal = 4 * MaxUnpackedSize
+	// maxLayers is how many encodings may enclose a value: a URL with %%40 in JSON in gzip in base64 has five.
+	maxLayers = 5
+	// minGzipSize is the size of gzip's header and trailer.
+	minGzipSize = 18
+	// largeText is the size from which remembering a text is cheaper than searching it again.
+	largeText = 1 << 10
+)
+
+// Match is the result of a search in one text.
+type Match int
+
+// The results of Find.
+const (
+	NotFound Match = iota
+	Found
+	// TooLarge: the value was not found, but the text has compressed data that exceeds MaxUnpackedSize.
+	TooLarge
+)
 
 // Search finds one value, also where it is part of a URI or a file.
 type Search struct {
-	// forms are the value as it is, and as the formats write it that double a character or replace a space.
+	// forms are the value as text, as it is in the user's file, and with the + that a query has for a space.
 	forms [][]byte
 	// multiline is true for a value such as a PEM block. Files indent and wrap those, so white space does not count.
 	multiline bool
+	// minSize is the least size of the value in any encoding. Only gzip makes a value shorter.
+	minSize int
+	// alphabet has the bytes that can be part of the value when it is escaped or in base64.
+	alphabet [256]bool
+	shape    Shape
 }
 
 // NewSearch prepares the search for a value. White space around the value does not count.
@@ -30,136 +54,148 @@ func NewSearch(value Value) (*Search, error) {
 	if len(text) < MinLength {
 		return nil, fmt.Errorf("a value of fewer than %d bytes is too short to search for", MinLength)
 	}
-	s := &Search{multiline: bytes.Contains(text, []byte("\n"))}
+	raw := bytes.TrimSpace(value) // A binary value may only look like it has a byte order mark.
+	s := &Search{multiline: bytes.Contains(text, []byte("\n")), shape: shapeOf(text)}
+	for char := '!'; char <= '~'; char++ {
+		s.alphabet[char] = true
+	}
+	for _, char := range slices.Concat(text, raw, []byte("\r\n")) {
+		s.alphabet[char] = true
+	}
 	if s.multiline {
+		s.alphabet[' '] = true
+		s.alphabet['\t'] = true
 		text = withoutSpace(text)
-		value = withoutSpace(value)
+		raw = withoutSpace(raw)
 	}
-	s.forms = [][]byte{text, bytes.TrimSpace(value)} // A binary value may only look like it has a byte order mark.
-	for _, escape := range [][2]string{{"'", "''"}, {`"`, `""`}, {"$", "$$"}, {"%", "%%"}, {"'", `'\''`}, {" ", "+"}} {
-		s.forms = append(s.forms, bytes.ReplaceAll(text, []byte(escape[0]), []byte(escape[1])))
-	}
-	slices.SortFunc(s.forms, bytes.Compare)
-	s.forms = slices.CompactFunc(s.forms, bytes.Equal)
+	s.minSize = min(len(text), len(raw), minGzipSize)
+	s.forms = slices.CompactFunc([][]byte{raw, text, bytes.ReplaceAll(text, []byte(" "), []byte("+"))}, bytes.Equal)
 	return s, nil
 }
 
-// FoundIn reports whether a text holds the value: as it is, percent-encoded, escaped, in base64, or in UTF-16.
-func (s *Search) FoundIn(text []byte) bool {
-	mayBeUTF16 := len(text) > 0 && text[0] >= 0xfe
-	if mayBeUTF16 && s.foundIn(plainText(text), maxLayers) {
-		return true
+// Find searches a text for the value: as it is, percent-encoded, escaped, in base64, in UTF-16, in gzip, or in several of these.
+func (s *Search) Find(text []byte) Match {
+	f := finder{search: s, searched: map[[sha256.Size]byte]int{}}
+	switch {
+	case f.find(text, maxLayers):
+		return Found
+	case f.truncated:
+		return TooLarge
+	default:
+		return NotFound
 	}
-	return s.foundIn(text, maxLayers)
 }
 
-func (s *Search) foundIn(text []byte, layers int) bool {
-	if len(text) < MinLength {
+// FoundIn reports whether Find finds the value. False does not prove that the value is absent: see TooLarge.
+func (s *Search) FoundIn(text []byte) bool { return s.Find(text) == Found }
+
+func (s *Search) writtenOutIn(text []byte) bool {
+	if s.multiline {
+		text = withoutSpace(text)
+	}
+	return slices.ContainsFunc(s.forms, func(form []byte) bool { return bytes.Contains(text, form) })
+}
+
+// candidates returns the parts of a text that could be the value, escaped or in base64. Binary data has almost none.
+func (s *Search) candidates(text []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for start := 0; start+s.minSize <= len(text); {
+			// Reading the shortest candidate from its end skips most bytes of binary data.
+			end := start + s.minSize
+			first := end
+			for first > start && s.alphabet[text[first-1]] {
+				first--
+			}
+			if first > start {
+				start = first
+				continue
+			}
+			for end < len(text) && s.alphabet[text[end]] {
+				end++
+			}
+			if !yield(text[start:end]) {
+				return
+			}
+			start = end + 1
+		}
+	}
+}
+
+// finder is the state of one call of Find.
+type finder struct {
+	search *Search
+	// searched has the number of layers to which each large text was searched. Different orders of decoding lead to the same text.
+	searched  map[[sha256.Size]byte]int
+	unpacked  int
+	truncated bool
+}
+
+func (f *finder) find(text []byte, layers int) bool {
+	if len(text) < f.search.minSize {
 		return false
 	}
-	compared := text
-	if s.multiline {
-		compared = withoutSpace(text)
-	}
-	if slices.ContainsFunc(s.forms, func(form []byte) bool { return bytes.Contains(compared, form) }) {
+	if f.search.writtenOutIn(text) {
 		return true
 	}
-	if layers == 0 {
+	if layers == 0 || f.repeats(text, layers) {
 		return false
 	}
-	for _, decode := range decoders {
-		if bytes.IndexByte(text, decode.mark) < 0 {
-			continue
-		}
-		if decoded := decode.run(text); len(decoded) < len(text) && s.foundIn(decoded, layers-1) {
+	if isUTF16(text) && f.find(plainText(text), layers-1) {
+		return true
+	}
+	if bytes.Contains(text, gzipMagic) && f.find(f.unpack(text), layers-1) {
+		return true
+	}
+	for candidate := range f.search.candidates(text) {
+		if f.findDecoded(candidate, layers-1) {
 			return true
 		}
-	}
-	return s.foundInBase64(text, layers-1)
-}
-
-// decoders each undo one way of escaping. They keep what is not a valid escape.
-var decoders = []struct {
-	mark byte
-	run  func([]byte) []byte
-}{
-	{'%', decodePercent},
-	{'\\', decodeBackslashes},
-	{'&', func(text []byte) []byte { return []byte(html.UnescapeString(string(text))) }},
-}
-
-func decodePercent(text []byte) []byte {
-	decoded := make([]byte, 0, len(text))
-	var char [1]byte
-	for i := 0; i < len(text); i++ {
-		char[0] = text[i]
-		if char[0] == '%' && i+2 < len(text) {
-			if _, err := hex.Decode(char[:], text[i+1:i+3]); err == nil {
-				i += 2
-			}
-		}
-		decoded = append(decoded, char[0])
-	}
-	return decoded
-}
-
-// decodeBackslashes covers JSON, YAML, Java properties, .pgpass and shells. An unknown escape stands for its character.
-func decodeBackslashes(text []byte) []byte {
-	decoded := make([]byte, 0, len(text))
-	for rest := string(text); rest != ""; {
-		if rest[0] != '\\' || len(rest) == 1 {
-			decoded = append(decoded, rest[0])
-			rest = rest[1:]
-		} else if char, _, tail, err := strconv.UnquoteChar(rest, '"'); err == nil {
-			decoded = append(decoded, string(char)...)
-			rest = tail
-		} else {
-			decoded = append(decoded, rest[1])
-			rest = rest[2:]
-		}
-	}
-	return decoded
-}
-
-// foundInBase64 decodes each run of base64 characters, in both alphabets and across line breaks. A run may begin with characters that are
-// not part of the encoded text, so it is decoded from each of its first four positions.
-func (s *Search) foundInBase64(text []byte, layers int) bool {
-	var run []byte
-	for i := 0; i <= len(text); i++ {
-		var char byte
-		if i < len(text) {
-			char = text[i]
-		}
-		if standard := base64Chars[char]; standard != 0 {
-			run = append(run, standard)
-			continue
-		}
-		if char == '\n' || char == '\r' {
-			continue
-		}
-		for start := 0; start < 4 && len(run)-start > MinLength; start++ {
-			encoded := run[start:]
-			if len(encoded)%4 == 1 {
-				encoded = encoded[:len(encoded)-1]
-			}
-			decoded, _ := base64.RawStdEncoding.AppendDecode(nil, encoded) // The characters and the length are valid.
-			if s.foundIn(decoded, layers) {
-				return true
-			}
-		}
-		run = run[:0]
 	}
 	return false
 }
 
-// base64Chars maps the characters of both alphabets to those of the standard one, and all others to zero.
-var base64Chars = func() (chars [256]byte) {
-	for _, char := range []byte("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/") {
-		chars[char] = char
+func (f *finder) findDecoded(text []byte, layers int) bool {
+	for decoded := range base64Decodings(text, f.search.minSize*4/3) {
+		if f.find(decoded, layers) {
+			return true
+		}
 	}
-	chars['-'] = '+'
-	chars['_'] = '/'
-	return chars
-}()
+	for _, escape := range escapes {
+		if !bytes.Contains(text, escape.mark) {
+			continue
+		}
+		if decoded := escape.decode(text); len(decoded) < len(text) && f.find(decoded, layers) {
+			return true
+		}
+	}
+	return false
+}
 
-func withoutSpace(text []byte) []byte { return bytes.Join(bytes.Fields(text), nil) }
+// repeats records the search of a large text, and reports whether an earlier one went at least as deep.
+func (f *finder) repeats(text []byte, layers int) bool {
+	if len(text) < largeText {
+		return false
+	}
+	sum := sha256.Sum256(text)
+	earlier := f.searched[sum]
+	f.searched[sum] = max(earlier, layers)
+	return earlier >= layers
+}
+
+func (f *finder) unpack(data []byte) []byte {
+	limit := min(MaxUnpackedSize, maxUnpackedTotal-f.unpacked)
+	unpacked := gunzip(data, limit+1)
+	if len(unpacked) > limit {
+		f.truncated = true
+		unpacked = unpacked[:limit]
+	}
+	f.unpacked += len(unpacked)
+	return unpacked
+}
+
+// withoutSpace removes the white space of ASCII.
+func withoutSpace(text []byte) []byte {
+	return slices.DeleteFunc(slices.Clone(text), func(char byte) bool { return isSpace[char] })
+}
+
+var isSpace = [256]bool{' ': true, '\t': true, '\n': true, '\v': true, '\f': true, '\r': true}

@@ -38,12 +38,22 @@ func (v Value) Compare(stored []byte) Comparison {
 	}
 }
 
+// The byte order marks of UTF-16.
+var (
+	littleEndianMark = []byte{0xff, 0xfe}
+	bigEndianMark    = []byte{0xfe, 0xff}
+)
+
+func isUTF16(text []byte) bool {
+	return bytes.HasPrefix(text, littleEndianMark) || bytes.HasPrefix(text, bigEndianMark)
+}
+
 // plainText undoes what editors and shells do to a text when they save it.
 func plainText(saved []byte) []byte {
 	switch {
-	case bytes.HasPrefix(saved, []byte{0xff, 0xfe}):
+	case bytes.HasPrefix(saved, littleEndianMark):
 		saved = fromUTF16(saved, binary.LittleEndian)
-	case bytes.HasPrefix(saved, []byte{0xfe, 0xff}):
+	case bytes.HasPrefix(saved, bigEndianMark):
 		saved = fromUTF16(saved, binary.BigEndian)
 	}
 	saved = bytes.TrimPrefix(saved, []byte("\ufeff"))
