@@ -21,6 +21,8 @@ type namespaceFlags struct {
 	all      bool
 	names    namespaceList
 	selector labels.Selector
+	// single is true if the user has set -n.
+	single bool
 }
 
 // addTo adds the flags to a command. An empty value is an error, because otherwise an unset variable in a script would select other
@@ -80,6 +82,7 @@ func (f *namespaceFlags) setSelector(text string) (err error) {
 
 // validate refuses the combinations in which one flag would silently cancel another.
 func (f *namespaceFlags) validate(namespace *pflag.Flag) error {
+	f.single = namespace.Changed
 	restricted := len(f.names) > 0 || f.selector != nil
 	switch {
 	case len(f.names) > 0 && f.selector != nil:
@@ -94,6 +97,9 @@ func (f *namespaceFlags) validate(namespace *pflag.Flag) error {
 }
 
 func (f namespaceFlags) isSet() bool { return f.all || len(f.names) > 0 || f.selector != nil }
+
+// chosen reports whether the namespaces come from a flag, and not from the kubeconfig.
+func (f namespaceFlags) chosen() bool { return f.isSet() || f.single }
 
 // selected returns the namespaces that the flags select, or the current namespace if no flag is set.
 func (f namespaceFlags) selected(current string) connection.Namespaces {

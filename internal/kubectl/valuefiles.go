@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/kick-dev/kick/internal/core/credential"
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
 
@@ -24,15 +25,38 @@ type valueFiles struct {
 	expect []string
 	// oldValue is a list so that a repeated or empty flag is noticed.
 	oldValue []string
+	// state and unrelated belong to the search for the old value.
+	state     string
+	unrelated revocation.Patterns
 }
 
 func (f *valueFiles) addExpectTo(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.expect, "expect", nil,
-		"With secret/NAME or configmap/NAME, the new value of a key, as `KEY=FILE` (- is standard input); repeatable; implies --strict")
+		"A key's new value, as `KEY=FILE` (- is standard input); repeatable; implies --strict")
 }
 
-func (f *valueFiles) addOldValueTo(cmd *cobra.Command, usage string) {
+func (f *valueFiles) addOldValueTo(cmd *cobra.Command, usage, stateUsage string) {
 	cmd.Flags().StringArrayVar(&f.oldValue, "old-value-file", nil, usage)
+	cmd.Flags().Func("state", stateUsage, func(path string) error {
+		if path == "" || path == "-" || f.state != "" {
+			return errors.New("write the path of one file, such as rotation.json")
+		}
+		f.state = path
+		return nil
+	})
+	cmd.Flags().Func("unrelated", "Sources that never had the old value, as `KIND/PATTERN`; repeatable", func(text string) error {
+		pattern, err := revocation.ParsePattern(text)
+		f.unrelated = append(f.unrelated, pattern)
+		return err
+	})
+}
+
+// validate refuses the flags that would have no effect.
+func (f *valueFiles) validate() error {
+	if forSearch := f.state != "" || len(f.unrelated) > 0; forSearch && len(f.oldValue) == 0 {
+		return errors.New("--state and --unrelated belong to the search for an old value: add --old-value-file FILE")
+	}
+	return nil
 }
 
 // read reads the files. The search is nil without --old-value-file.

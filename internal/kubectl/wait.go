@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -25,43 +26,28 @@ type waitOptions struct {
 	values           valueFiles
 }
 
-const waitHelp = `Waits until the Pods of each workload have every change of its Secrets and ConfigMaps that was made before you ran the
-command, and until an earlier manual restart is complete. It fails if a restart fails, if no policy selects a workload, or if
---timeout expires. The last line for each workload names any Pods that KICK cannot verify. With --strict, such Pods are an error.
+const waitHelp = `For workloads, waits until their Pods have every earlier change of their Secrets and ConfigMaps. It fails if a
+restart fails, or if no policy selects a workload.
 
-A value from an external store reaches the cluster with a delay, through a synced Secret or the Secrets Store CSI driver. Set
---changed-since to the time of your change in the store. The command then also waits until at least one Secret or ConfigMap of
-each workload has changed since that time, and until every Pod has mounted its CSI volumes since then. It prints what changed.
+For secret/NAME or configmap/NAME, waits until no Pod of any owner has an old value. Before you revoke a credential, run scan
+with --state, change the value, and then wait as in the first example. Revoke only after exit code 0. Values stay on your machine.
 
-Before you revoke a credential, wait for secret/NAME with --expect KEY=FILE. The command then succeeds only when every copy of the
-Secret has exactly that value, and no Pod that uses the Secret is older than its last change. That includes the Pods of Jobs and
-of workloads that KICK does not manage, and needs neither a policy nor a running KICK. If a copy loses the value, the command
-fails at once. Choose the copies with --namespaces or --namespace-selector; -A also includes unrelated Secrets of the same name.
-With --old-value-file, the command also waits until that value is gone from every Secret, ConfigMap and Pod spec in these
-namespaces, and until no Pod there is older than a Secret or ConfigMap that it uses. Only these two flags read values. They use
-your own permissions, and the values stay on your machine. configmap/NAME works in the same way.
-
-If you do not have the value, use --strict, set --changed-since to a time just before the change, and name the rotated keys with
---key. The command then relies on KICK's record, and fails if that cannot rule out a rollback.
-
-With -o json or -o yaml, the messages go to standard error. A successful wait for workloads then prints their KickRequests. A wait
-for a Secret, a ConfigMap or an old value always prints the report of scan, with the fields result, reasons and caveats.`
+KICK cannot see every client: see kubectl kick scan --help.`
 
 func newWait(p *plugin) *cobra.Command {
 	var options waitOptions
 	cmd := &cobra.Command{
 		Use:   "wait (KIND/NAME... | secret/NAME | configmap/NAME | [KIND[,KIND]] -l SELECTOR)",
 		Short: "Wait until workloads, or all Pods that use a Secret or ConfigMap, are up to date",
-		Long:  waitHelp + "\n\n" + scan.NotCheckedHelp,
-		Example: "  kubectl kick wait secret/db --namespaces shop,billing --expect password=new.txt --old-value-file old.txt\n" +
-			"  kubectl kick wait deployment/web statefulset/orders --timeout 10m\n" +
-			"  kubectl kick wait -A -l team=shop --strict --changed-since 2026-11-30T04:12:00Z",
+		Long:  waitHelp,
+		Example: "  kubectl kick wait secret/db --expect password=new.txt --old-value-file old.txt --state rotation.json\n" +
+			"  kubectl kick wait deployment/web statefulset/orders --timeout 10m",
 		Args: func(cmd *cobra.Command, arguments []string) error {
 			_, err := options.workloads("", arguments)
 			if options.forSource(arguments) {
 				_, err = options.source(arguments)
 			}
-			if err != nil {
+			if err = cmp.Or(options.values.validate(), err); err != nil {
 				return withUsage(cmd, err)
 			}
 			return nil
@@ -77,11 +63,11 @@ func newWait(p *plugin) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVarP(&options.selector, "selector", "l", "", "Wait for the workloads with these labels")
-	options.namespaces.addTo(cmd, "With -l, secret/NAME or configmap/NAME, check all namespaces")
-	keysFlag(cmd, &options.keys, "With secret/NAME or configmap/NAME, the rotated `keys`; keys that changed with them count too")
+	options.namespaces.addTo(cmd, "Check all namespaces")
+	keysFlag(cmd, &options.keys, "The rotated `keys`; keys that changed with them count too")
 	options.values.addExpectTo(cmd)
-	options.values.addOldValueTo(cmd, "Also wait until the value in this `FILE` is gone from the namespaces (- is standard input)")
-	flags.BoolVar(&options.strict, "strict", false, "Fail if a Pod cannot be verified, for example below a StatefulSet partition")
+	options.values.addOldValueTo(cmd, "Also wait until the value in this `FILE` is gone", "The `FILE` from scan --state; implies --strict")
+	flags.BoolVar(&options.strict, "strict", false, "Fail if a Pod cannot be verified")
 	flags.Var(&options.changedSince, "changed-since", "Also wait for a change since this time, such as 2026-11-30T04:12:00Z or 10m (ago)")
 	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 means no limit")
 	formatFlag(cmd, &options.format, formatText, formatJSON, formatYAML)
@@ -142,7 +128,10 @@ func (o waitOptions) source(arguments []string) (scan.Query, error) {
 // resolve returns the options of a wait that starts now.
 func (o waitOptions) resolve(now time.Time) (wait.Options, error) {
 	since, err := o.changedSince.resolve(now)
-	return wait.Options{StartedAt: now, Since: since, Keys: o.keys, Strict: o.strict}, err
+	return wait.Options{
+		StartedAt: now, Since: since, Keys: o.keys, Strict: o.strict,
+		Unrelated: o.values.unrelated, StateFile: o.values.state, NamespacesChosen: o.namespaces.chosen(),
+	}, err
 }
 
 func waitForWorkloads(ctx context.Context, s *session.Session, options waitOptions, arguments []string) error {

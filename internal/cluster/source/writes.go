@@ -40,6 +40,9 @@ func MayHaveLostKey(metadata *metav1.PartialObjectMetadata, had sourcerecord.Key
 	})
 }
 
+// mergingWriters are the beginnings of the names of Argo CD's field manager, and of those that apply with Flux's library.
+var mergingWriters = []string{"argocd-controller", "kustomize-controller", "flux", "timoni", "pulumi-kubernetes"}
+
 // WriterWithOldTimestamp names an owner of content whose timestamp may be older than its values, and is empty if there is none. Flux, Argo
 // CD and kubectl apply --server-side merge the entries of kubectl into their own. If their apply then changes no value, the later time is
 // lost. kubectl does so only for an object that it has applied client-side before.
@@ -47,7 +50,7 @@ func WriterWithOldTimestamp(metadata *metav1.PartialObjectMetadata) string {
 	_, appliedClientSide := metadata.Annotations[corev1.LastAppliedConfigAnnotation]
 	for _, entry := range metadata.ManagedFields {
 		migrated := entry.Manager == "kubectl" && appliedClientSide
-		merges := migrated || entry.Manager == "kustomize-controller" || entry.Manager == "argocd-controller"
+		merges := migrated || slices.ContainsFunc(mergingWriters, func(name string) bool { return strings.HasPrefix(entry.Manager, name) })
 		if merges && entry.Operation == metav1.ManagedFieldsOperationApply && ownsContent(entry.FieldsV1) {
 			return entry.Manager
 		}

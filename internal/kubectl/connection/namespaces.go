@@ -19,6 +19,8 @@ import (
 type Namespaces struct {
 	Names    []string
 	Selector labels.Selector
+	// SelectedEarlier stay selected, although they may have lost the labels.
+	SelectedEarlier []string
 }
 
 // SingleNamespace selects one namespace.
@@ -87,14 +89,15 @@ func (c *Cluster) Resolve(ctx context.Context, selected Namespaces) (names []str
 		return nil, fmt.Errorf("--namespace-selector needs the permission to list namespaces; name them with --namespaces instead: %w", err)
 	case err != nil:
 		return nil, fmt.Errorf("list the namespaces: %w", err)
-	case len(list.Items) == 0:
+	case len(list.Items)+len(selected.SelectedEarlier) == 0:
 		return nil, fmt.Errorf("--namespace-selector %s selects no namespace: check the labels", selected.Selector)
 	}
 	for _, namespace := range list.Items {
 		names = append(names, namespace.Name)
 	}
+	names = append(names, selected.SelectedEarlier...)
 	slices.Sort(names)
-	return names, nil
+	return slices.Compact(names), nil
 }
 
 // CheckNamespace fails for a namespace that does not exist, if the user may get the namespace.

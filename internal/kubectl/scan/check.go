@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
@@ -32,8 +33,7 @@ func (i *inventory) check() *Report {
 	report := &Report{
 		Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads,
 		source: i.query.Source, withoutKick: i.kickAbsent() && len(i.policies)+len(i.requests) == 0,
-		searched: i.query.OldValue != nil, OldValue: i.search.places, FormerReaders: i.formerReaders(),
-		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll,
+		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll, replacements: map[types.NamespacedName]string{},
 	}
 	report.Notes = i.allNotes()
 	c.requested = map[string]freshness.Changes{}
@@ -52,6 +52,7 @@ func (i *inventory) check() *Report {
 	}
 	for _, o := range i.withPods() {
 		c.checkOwner(o)
+		report.replacements[types.NamespacedName{Namespace: o.namespace, Name: o.String()}] = i.howToReplace(o)
 		relevant := i.query.Source.Name == "" || i.metadata(source.Key{Namespace: o.namespace, Source: i.query.Source}) != nil
 		slices.Sort(o.typos)
 		if relevant {
@@ -63,6 +64,9 @@ func (i *inventory) check() *Report {
 	if i.query.Source.Name != "" {
 		c.checkWithoutPods()
 	}
+	if i.query.OldValue != nil {
+		c.reportSearch(report)
+	}
 	for _, h := range c.histories {
 		if i.query.Source.Name != "" {
 			rotation := i.query.Rotation
@@ -71,6 +75,7 @@ func (i *inventory) check() *Report {
 		}
 		h.ChangedAt = h.ChangedAt.UTC()
 		h.WrittenAt = h.WrittenAt.UTC()
+		h.completeFacts()
 		report.Sources = append(report.Sources, h.Source)
 	}
 	report.sort()
@@ -122,8 +127,14 @@ func (c *checker) history(namespace string, name sourceref.Source) *sourceHistor
 func (c *checker) checkOwner(o *owner) {
 	o.pods = freshness.WithDeclaredSources(o.pods, o.references)
 	reviewed := c.review(o)
+	named := c.query.Source
+	if c.query.BeforeRevocation && o.switchesTo(named, slices.Concat(c.query.Expected.Keys(), c.query.Rotation.Keys)) {
+		h := c.history(o.namespace, named)
+		h.Facts.Switching = append(h.Facts.Switching, o.String())
+	}
 	for _, reference := range o.uses() {
-		if named := c.query.Source; named.Name != "" && named != reference.Source {
+		notNamed := named.Name != "" && named != reference.Source
+		if notNamed || c.unrelated(source.Key{Namespace: o.namespace, Source: reference.Source}) {
 			continue
 		}
 		u := sourceUse{owner: o, reference: reference, history: c.history(o.namespace, reference.Source), named: c.query.Source.Name != ""}

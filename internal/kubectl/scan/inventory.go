@@ -84,10 +84,8 @@ type inventory struct {
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
 	sources map[v1alpha1.SourceKind]metadataByName
 	// contents and search hold the results for Query.Expected and Query.OldValue.
-	contents map[source.Key]*Contents
-	search   oldValueSearch
-	// keys holds the names of the keys of each source whose values were read.
-	keys      map[source.Key][]string
+	contents  map[source.Key]contents
+	search    oldValueSearch
 	workloads []*workload.Workload
 	// replicaSetOwners holds the controller of each ReplicaSet.
 	replicaSetOwners map[types.UID]*metav1.OwnerReference
@@ -126,6 +124,9 @@ func (i *inventory) read(ctx context.Context) error {
 	}
 	if i.query.WithoutPods || i.query.OldValue != nil {
 		tasks = append(tasks, readTask{i.readCronJobs, cronJobsForbidden, &i.forbiddenReads})
+	}
+	if i.query.OldValue != nil {
+		tasks = append(tasks, readTask{i.searchJobs, "Jobs: you do not have permission to list them", &i.forbiddenReads})
 	}
 	for _, kind := range source.Kinds() {
 		wanted := i.query.Source.Kind == "" || i.query.Source.Kind == kind

@@ -2,16 +2,20 @@ package scan
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
@@ -24,15 +28,6 @@ type Place struct {
 	Part   string `json:"part"`
 	// Consumers use that key of a Secret or ConfigMap, or will at their next start.
 	Consumers []string `json:"consumers,omitempty"`
-	// Source is that Secret or ConfigMap, and Readers are the Pods that may have read the key.
-	Source  source.Key `json:"-"`
-	Readers []Reader   `json:"-"`
-}
-
-// Reader names a Pod with its owner. A later Pod of the same name is another Reader.
-type Reader struct {
-	Namespace, Owner, Pod string
-	createdAt             int64
 }
 
 // Message says where the value is, and who uses it.
@@ -47,7 +42,9 @@ func (p Place) Message() string {
 // oldValueSearch is what an inventory keeps for Query.OldValue.
 type oldValueSearch struct {
 	places []Place
-	// otherUsers holds, by source, the users that the owners do not show: CronJobs, and whoever pulls images with a Secret.
+	// readers are the Pods that may have read one of the places.
+	readers []types.UID
+	// otherUsers holds, by source, the users that the owners do not show: Jobs, CronJobs, and whoever pulls images with a Secret.
 	otherUsers map[source.Key][]sourceUser
 }
 
@@ -56,12 +53,18 @@ type sourceUser struct {
 	reference sourceref.Reference
 }
 
-// searchSpec searches a Pod or a Pod template of the named object.
-func (i *inventory) searchSpec(namespace, object string, spec *corev1.PodSpec) {
+// searchSpec searches a Pod or a Pod template of the named object, and reports whether it has the value. A container can read the
+// annotations through the downward API.
+func (i *inventory) searchSpec(namespace, object string, annotations map[string]string, spec *corev1.PodSpec) (found bool) {
 	if i.query.OldValue == nil {
-		return
+		return false
 	}
 	parts := i.query.OldValue.LiteralsIn(spec)
+	for name, value := range annotations {
+		if name != corev1.LastAppliedConfigAnnotation && i.query.OldValue.FoundIn([]byte(value)) {
+			parts = append(parts, "the Pod annotation "+name)
+		}
+	}
 	i.mutex.Lock()
 	for _, part := range parts {
 		i.search.places = append(i.search.places, Place{Namespace: namespace, Object: object, Part: part})
@@ -71,25 +74,18 @@ func (i *inventory) searchSpec(namespace, object string, spec *corev1.PodSpec) {
 		secret := sourceref.Reference{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: pull.Name}, AllKeys: true}
 		i.addOtherUser(namespace, object+" (image pulls)", secret)
 	}
+	return len(parts) > 0
 }
 
-// searchPod also searches the annotations, which a container can read through the downward API.
 func (i *inventory) searchPod(o *owner, pod *corev1.Pod) {
-	if i.query.OldValue == nil {
-		return
-	}
-	i.searchSpec(pod.Namespace, o.String(), &pod.Spec)
-	for name, value := range pod.Annotations {
-		if name != corev1.LastAppliedConfigAnnotation && i.query.OldValue.FoundIn([]byte(value)) {
-			place := Place{Namespace: pod.Namespace, Object: o.String(), Part: "the Pod annotation " + name}
-			i.search.places = append(i.search.places, place)
-		}
+	if i.searchSpec(pod.Namespace, o.String(), pod.Annotations, &pod.Spec) {
+		i.search.readers = append(i.search.readers, pod.UID)
 	}
 }
 
 func (i *inventory) searchTemplate(w *workload.Workload) {
 	if spec := w.PodSpec(); spec != nil {
-		i.searchSpec(w.Key.Namespace, w.Key.ID().String(), spec)
+		i.searchSpec(w.Key.Namespace, w.Key.ID().String(), w.TemplateAnnotations(), spec)
 	}
 }
 
@@ -105,29 +101,37 @@ func (i *inventory) addOtherUser(namespace, name string, reference sourceref.Ref
 	}
 }
 
-// searchCronJob searches the template of a CronJob, and notes its sources.
-func (i *inventory) searchCronJob(cronJob client.Object, spec *corev1.PodSpec, references []sourceref.Reference) {
+// searchJobs searches the Jobs that may still start a Pod, such as the suspended ones.
+func (i *inventory) searchJobs(ctx context.Context) error {
+	finishes := func(condition batchv1.JobCondition) bool {
+		final := condition.Type == batchv1.JobComplete || condition.Type == batchv1.JobFailed
+		return final && condition.Status == corev1.ConditionTrue
+	}
+	return i.each(ctx, &batchv1.JobList{}, func(object client.Object) {
+		if job := object.(*batchv1.Job); !slices.ContainsFunc(job.Status.Conditions, finishes) {
+			i.searchJobTemplate(job.Namespace, "job/"+job.Name, &job.Spec.Template, jobReferences(job.Annotations, &job.Spec.Template))
+		}
+	})
+}
+
+// searchJobTemplate searches the template of a Job or CronJob, and notes its sources.
+func (i *inventory) searchJobTemplate(namespace, name string, template *corev1.PodTemplateSpec, references []sourceref.Reference) {
 	if i.query.OldValue == nil {
 		return
 	}
-	name := "cronjob/" + cronJob.GetName()
-	i.searchSpec(cronJob.GetNamespace(), name, spec)
+	i.searchSpec(namespace, name, template.Annotations, &template.Spec)
 	for _, reference := range references {
-		i.addOtherUser(cronJob.GetNamespace(), name, reference)
+		i.addOtherUser(namespace, name, reference)
 	}
 }
 
-// searchSource searches the values of a source, once the Pods are known.
-func (i *inventory) searchSource(key source.Key, content fingerprint.Content) {
-	for name, value := range content.Values() {
-		if i.query.OldValue.FoundIn(value) {
-			i.search.places = append(i.search.places, i.placeIn(key, name))
-		}
-	}
+func placeIn(key source.Key, name string) Place {
+	return Place{Namespace: key.Namespace, Object: key.DisplayName(), Part: "the key " + name}
 }
 
-func (i *inventory) placeIn(key source.Key, name string) Place {
-	place := Place{Namespace: key.Namespace, Object: key.DisplayName(), Part: "the key " + name, Source: key}
+// addPlace notes a key that has the old value, with the Pods that read it.
+func (i *inventory) addPlace(key source.Key, name string) {
+	place := placeIn(key, name)
 	reads := func(reference sourceref.Reference) bool {
 		return reference.Source == key.Source && reference.Reads(name)
 	}
@@ -143,7 +147,7 @@ func (i *inventory) placeIn(key source.Key, name string) Place {
 			podReads := slices.ContainsFunc(pod.SourceRefs, reads) || slices.ContainsFunc(o.references, declared)
 			uses = uses || podReads
 			if podReads && !pod.ScheduledAt.IsZero() {
-				place.Readers = append(place.Readers, Reader{o.namespace, o.String(), pod.Name, pod.CreatedAt.Unix()})
+				i.search.readers = append(i.search.readers, o.identities[pod.Name].uid)
 			}
 		}
 		if uses {
@@ -156,32 +160,45 @@ func (i *inventory) placeIn(key source.Key, name string) Place {
 		}
 	}
 	slices.Sort(place.Consumers)
-	return place
+	place.Consumers = slices.Compact(place.Consumers)
+	i.search.places = append(i.search.places, place)
 }
 
-// formerReaders returns the Pods that still run, of those that earlier scans have seen using the old value. No timestamp has to show that
-// the value is gone from their source: its key, or the source itself, may have been deleted.
-func (i *inventory) formerReaders() (running []Reader) {
-	if i.query.OldValue == nil || i.query.Previous == nil {
-		return nil
-	}
-	seen := map[Reader]bool{}
-	for _, reader := range i.query.Previous.FormerReaders {
-		seen[reader] = true
-	}
-	for _, place := range i.query.Previous.OldValue {
-		for _, reader := range place.Readers {
-			seen[reader] = true
+// unrelated reports whether the user has ruled out the earlier contents of a source, and no search has found the old value there.
+func (i *inventory) unrelated(key source.Key) bool {
+	isPlace := len(i.contents[key].WithOldValue) > 0 || slices.Contains(i.query.FormerPlaces, key)
+	return i.query.Unrelated.Match(key.Source) && !isPlace && key.Source != i.query.Source
+}
+
+// reportSearch adds the results of the search, and the sources that they concern.
+func (c *checker) reportSearch(report *Report) {
+	report.searched = true
+	report.OldValue = c.search.places
+	concerned := slices.Clone(c.query.FormerPlaces)
+	for key, found := range c.contents {
+		if len(found.WithOldValue)+len(found.TooLarge) > 0 {
+			concerned = append(concerned, key)
 		}
-	}
-	for _, o := range i.withPods() {
-		for _, pod := range o.pods {
-			if reader := (Reader{o.namespace, o.String(), pod.Name, pod.CreatedAt.Unix()}); seen[reader] {
-				running = append(running, reader)
+		for _, name := range found.TooLarge {
+			if !c.query.Unrelated.Match(key.Source) {
+				report.NotUnpacked = append(report.NotUnpacked, placeIn(key, name))
 			}
 		}
 	}
-	return running
+	for _, key := range concerned {
+		if here := c.namespace == "" || c.namespace == key.Namespace; here && c.query.Source.Name == "" {
+			c.history(key.Namespace, key.Source)
+		}
+	}
+	readers := sets.New(c.search.readers...)
+	for _, o := range c.withPods() {
+		for _, pod := range o.pods {
+			uid := o.identities[pod.Name].uid
+			report.listedPods = append(report.listedPods, revocation.ListedPod{
+				UID: uid, Namespace: o.namespace, Owner: o.String(), Terminating: pod.Terminating(), ReadsOldValue: readers.Has(uid),
+			})
+		}
+	}
 }
 
 // sortedPlaces names each place once, although every Pod of a workload repeats the literals of its template.

@@ -12,10 +12,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -29,6 +31,8 @@ type owner struct {
 	metav1.OwnerReference
 	namespace string
 	pods      []freshness.Pod
+	// identities holds, by Pod, what tells it from another Pod of the same name.
+	identities map[string]podIdentity
 	// staticRefs holds, by Pod, the references that the kubelet never refreshes while their container runs.
 	staticRefs map[string][]sourceref.Reference
 	// argoRolloutPods holds the Pods of an Argo Rollout, because only they show how far its restart has come.
@@ -43,6 +47,11 @@ type owner struct {
 	request   *v1alpha1.KickRequest
 	// templateUser names the workload that runs this workload's template, empty for none.
 	templateUser string
+}
+
+type podIdentity struct {
+	uid     types.UID
+	version string
 }
 
 // String is KIND/NAME. Whoever creates a Pod can write any text there.
@@ -79,13 +88,17 @@ func (i *inventory) readJobs(ctx context.Context) error {
 func (i *inventory) readCronJobs(ctx context.Context) error {
 	return i.each(ctx, &batchv1.CronJobList{}, func(object client.Object) {
 		job := &object.(*batchv1.CronJob).Spec.JobTemplate
-		declared := slices.Concat(sourceref.DeclaredSources(job.Annotations), sourceref.DeclaredSources(job.Spec.Template.Annotations))
-		references := sourceref.WithAnnotated(sourceref.Extract(&job.Spec.Template.Spec), sourceref.Declared, declared...)
-		i.searchCronJob(object, &job.Spec.Template.Spec, references)
+		references := jobReferences(job.Annotations, &job.Spec.Template)
+		i.searchJobTemplate(object.GetNamespace(), "cronjob/"+object.GetName(), &job.Spec.Template, references)
 		if usesSource(references, i.query.Source) {
 			i.cronJobs = append(i.cronJobs, client.ObjectKeyFromObject(object))
 		}
 	})
+}
+
+func jobReferences(annotations map[string]string, template *corev1.PodTemplateSpec) []sourceref.Reference {
+	declared := slices.Concat(sourceref.DeclaredSources(annotations), sourceref.DeclaredSources(template.Annotations))
+	return sourceref.WithAnnotated(sourceref.Extract(&template.Spec), sourceref.Declared, declared...)
 }
 
 // refersTo reports whether the template or the annotations of an owner name a source.
@@ -122,6 +135,10 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 	o.declare(pod)
 	i.searchPod(o, pod)
 	o.pods = append(o.pods, evidence)
+	if o.identities == nil {
+		o.identities = map[string]podIdentity{}
+	}
+	o.identities[pod.Name] = podIdentity{uid: pod.UID, version: pod.ResourceVersion}
 	o.staticRefs[pod.Name] = staticReferences(pod.Spec)
 	if o.workload != nil && o.workload.RolloutState().ProgressFromPods {
 		o.argoRolloutPods = append(o.argoRolloutPods, *pod)
@@ -204,6 +221,17 @@ func (o *owner) uses() []sourceref.Reference {
 		refs = append(refs, pod.SourceRefs...)
 	}
 	return sourceref.Merge(refs)
+}
+
+// usedSources returns what the Pods use, and what their owners refer to.
+func (i *inventory) usedSources() sets.Set[source.Key] {
+	used := sets.New[source.Key]()
+	for _, o := range i.withPods() {
+		for _, reference := range slices.Concat(o.uses(), o.references) {
+			used.Insert(source.Key{Namespace: o.namespace, Source: reference.Source})
+		}
+	}
+	return used
 }
 
 // withPods returns the owners that have Pods, in a stable order.

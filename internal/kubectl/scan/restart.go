@@ -46,11 +46,6 @@ var restartAnnotations = map[string]string{
 
 func (c *checker) restartOf(u *sourceUse, consumer *Consumer) Restart {
 	o := u.owner
-	staleForKick := func(pod Pod) bool { return pod.State.Stale() && !pod.onlyOlderThanContents }
-	running := func(pod Pod) bool { return pod.onlyOlderThanContents && !pod.Terminating }
-	if !slices.ContainsFunc(consumer.Pods, staleForKick) && slices.ContainsFunc(consumer.Pods, running) {
-		return u.restartForContents()
-	}
 	restart := c.restartWithoutKick(u, consumer.Pods)
 	manual := o.waitingManual()
 	started := consumer.Target != nil && o.request != nil && consumer.Target.Restarted(&o.request.Status)
@@ -102,6 +97,8 @@ func (i *inventory) restartWithoutKick(u *sourceUse, pods []Pod) Restart {
 			Remedy: "check the node and the finalizers of pod/" + pods[0].Name}
 	case allTerminating:
 		return Restart{Automatic: true, Summary: "the termination of its old Pods"}
+	case pods[0].State == Deleted && o.rollsAwayFrom(u.reference):
+		return Restart{Automatic: true, Summary: "its rollout", Remedy: "kubectl rollout status " + target}
 	case u.history.Missing:
 		return Restart{Summary: "the " + string(u.reference.Kind) + " is missing",
 			Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.DisplayName(), o)}
@@ -130,6 +127,32 @@ func (i *inventory) restartWithoutKick(u *sourceUse, pods []Pod) Restart {
 		return Restart{Summary: "its policies do not cover this " + string(u.reference.Kind), Remedy: "kubectl kick restart " + target}
 	default:
 		return Restart{}
+	}
+}
+
+// rollsAwayFrom reports whether a running rollout is replacing the Pods by ones that read less of a source, or do not use it.
+func (o *owner) rollsAwayFrom(ofPods sourceref.Reference) bool {
+	if o.workload == nil {
+		return false
+	}
+	state := o.workload.RolloutState()
+	stands := state.Complete || state.OnlyMissingPods || state.Failed || state.Paused || state.OnDelete
+	dropped := !o.refersTo(ofPods.Source) || ofPods.ReadsMoreThan(sourceref.Find(o.references, ofPods.Source))
+	return dropped && !stands
+}
+
+// howToReplace is the result of Report.HowToReplace.
+func (i *inventory) howToReplace(o *owner) string {
+	kickIsDown := i.kick != nil && !i.kick.Ready()
+	switch {
+	case o.workload == nil:
+		return o.otherRestart().Remedy
+	case o.templateUser != "", o.workload.RolloutState().OnDelete, o.workload.RolloutState().Partitioned:
+		return "delete the Pods of " + o.String()
+	case !o.effective.Managed(), o.effective.DryRun(), i.kickAbsent(), kickIsDown:
+		return o.directRestart()
+	default:
+		return fmt.Sprintf("kubectl kick restart %s -n %s", o, o.namespace)
 	}
 }
 
@@ -234,6 +257,8 @@ func (r *Report) nextStep() (step string) {
 		return "run this command again as a user who has the missing permissions"
 	case len(r.Warnings) > 0:
 		return "fix the annotations that the warnings name"
+	case len(r.NotUnpacked) > 0:
+		return "check what was too large to unpack, and name it with --unrelated if it does not have the old value"
 	case !r.Verified():
 		return r.explainCommand()
 	case !r.In.All():

@@ -2,40 +2,26 @@ package scan
 
 import (
 	"slices"
-	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// Rotation says whether the old values are gone from one copy of the source that the query names.
-type Rotation struct {
-	sourcerecord.RotationResult
-	// Compared is true if the result is based on KICK's record of the contents. Otherwise it is based on the timestamps of writes.
-	Compared bool
-	// Unread says why there is no result yet, and is empty if there is one.
-	Unread string
-	// LastWrite is the last write by a field manager that owns content.
-	LastWrite time.Time
-	// Unfinished describes the restarts for the source that are running or have failed, although no Pod has an old value any more.
-	Unfinished []string
-}
-
 func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 	if h.metadata == nil {
 		return
 	}
-	r := &h.Rotation
-	r.LastWrite = h.written
+	r := &h.Facts.Rotation
 	onlyMetadataWritten := h.record != nil && h.outdated && !h.written.After(h.record.LastWrite)
 	switch {
-	case h.unread:
-		r.Unread = h.unknownReason
+	case h.UnreadReason != "":
 		r.Compared = true
 	case h.recorded():
 		r.RotationResult = h.record.CheckRotation(rotation)
@@ -50,7 +36,7 @@ func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 // keysThatCount returns the keys of a rotation, with those that changed together with them. It is empty if all keys count: only a record
 // can show that another key was left alone.
 func (h *sourceHistory) keysThatCount(rotation sourcerecord.Rotation) []string {
-	if !h.recorded() || h.Contents != nil {
+	if !h.recorded() || h.byValue {
 		return nil
 	}
 	return slices.Concat(rotation.Keys, h.record.KeysChangedWith(rotation))
@@ -59,10 +45,9 @@ func (h *sourceHistory) keysThatCount(rotation sourcerecord.Rotation) []string {
 // noteUnfinished notes a restart for the source whose rollout is not complete. If its new Pods fail, the user needs the old value to roll
 // back. Where KICK tracks no restart, only crashing Pods can show that.
 func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review, crashing []string) {
-	prefix := o.String() + " has no Pod from before the last change"
 	tracked := o.effective.Managed() && h.recorded()
 	if !tracked && len(crashing) > 0 {
-		h.Rotation.Unfinished = append(h.Rotation.Unfinished, prefix+CrashingSuffix(crashing))
+		h.Facts.Unfinished = append(h.Facts.Unfinished, revocation.Unfinished{Owner: o.String(), Crashing: crashing})
 		return
 	}
 	if o.request == nil || reviewed.RolloutDone || !o.effective.Managed() {
@@ -72,9 +57,23 @@ func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review, crashi
 	_, covers := requeststatus.Coverage(status.CurrentRollout).Changes[h.Key().Source]
 	unfinished := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
 	if covers && unfinished {
-		h.Rotation.Unfinished = append(h.Rotation.Unfinished,
-			prefix+", but its restart is not complete ("+status.Ready().Reason+")"+CrashingSuffix(crashing))
+		h.Facts.Unfinished = append(h.Facts.Unfinished,
+			revocation.Unfinished{Owner: o.String(), Reason: status.Ready().Reason, Crashing: crashing})
 	}
+}
+
+// switchesTo reports whether the template of a workload uses a source, or one of some keys, while one of its Pods does not. That Pod has
+// its value from elsewhere, such as a Secret whose name had another hash.
+func (o *owner) switchesTo(name sourceref.Source, keys []string) bool {
+	if o.workload == nil || !o.refersTo(name) {
+		return false
+	}
+	template := sourceref.Find(o.references, name)
+	return slices.ContainsFunc(o.pods, func(pod freshness.Pod) bool {
+		refs := sourceref.Merge(pod.RefsTo(name))
+		lacks := func(key string) bool { return template.Reads(key) && !refs[0].Reads(key) }
+		return len(refs) == 0 || slices.ContainsFunc(keys, lacks)
+	})
 }
 
 // CrashingSuffix continues a sentence with the Pods that crash. It is empty if there are none.

@@ -6,16 +6,20 @@ package scan
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -40,8 +44,10 @@ type Query struct {
 	Expected Expected
 	// OldValue is searched for in all sources, Pods and Pod templates. It is nil for no search.
 	OldValue *credential.Search
-	// Previous is the result of the last scan with the same values, nil for none.
-	Previous *Report
+	// FormerPlaces are the sources in which an earlier search has found that value. The report lists them even if no Pod uses them.
+	FormerPlaces []source.Key
+	// Unrelated sources are searched too. Unless the value is or was in one, the report leaves out its consumers.
+	Unrelated revocation.Patterns
 	// Awaited are the versions that KICK has to have read. For any other source, that is the current version.
 	Awaited Versions
 	// ReadDeadline is when RunAfterRead stops waiting at the latest, zero for its usual time.
@@ -72,9 +78,9 @@ type Report struct {
 	Pods int `json:"pods"`
 	// Sources has the worst first.
 	Sources []Source `json:"sources"`
-	// OldValue lists where the search has found the old value. FormerReaders have read it from a place of an earlier scan, and still run.
-	OldValue      []Place  `json:"oldValue,omitempty"`
-	FormerReaders []Reader `json:"-"`
+	// OldValue lists where the search has found the old value, and NotUnpacked where it could not look at everything.
+	OldValue    []Place `json:"oldValue,omitempty"`
+	NotUnpacked []Place `json:"notUnpacked,omitempty"`
 	// ForbiddenReads lists what the user may not read, and Warnings the misspelt declarations of sources. Either may hide old Pods.
 	ForbiddenReads []string `json:"notSeen,omitempty"`
 	Warnings       []string `json:"warnings,omitempty"`
@@ -86,6 +92,11 @@ type Report struct {
 	withoutKick bool
 	// searched is true if the query has an old value.
 	searched bool
+	// listedPods are the Pods of a search, and replacements the results of HowToReplace.
+	listedPods   []revocation.ListedPod
+	replacements map[types.NamespacedName]string
+	// startedAt and endedBy enclose the reads.
+	startedAt, endedBy time.Time
 	// UnusedCopiesUnseen is true if the user may not list the copies of the source, and KICK has reported only those that are in use.
 	UnusedCopiesUnseen bool `json:"-"`
 }
@@ -102,16 +113,10 @@ type Source struct {
 	// Missing is true if the source does not exist.
 	Missing   bool       `json:"missing,omitempty"`
 	Consumers []Consumer `json:"consumers"`
-	// Rotation is set if the query names the source.
-	Rotation Rotation `json:"-"`
-	// Contents is set if the query has expected values, and the source exists.
-	Contents *Contents `json:"-"`
-	// TimestampDoubt says why the last change may be later than WrittenAt, and is empty if it may not.
-	TimestampDoubt string `json:"-"`
-	// Version is the resourceVersion, empty if the source is missing or forbidden.
-	Version string `json:"-"`
-	// unread is true while KICK has yet to read the awaited version.
-	unread bool
+	// Facts are those for a revocation, without the consumers.
+	Facts revocation.Source `json:"-"`
+	// UnreadReason says why KICK has yet to read the awaited version, and is empty if nothing waits for that.
+	UnreadReason string `json:"-"`
 }
 
 // Consumer is an owner of Pods that use a source. State and Why are those of its worst Pod.
@@ -134,10 +139,9 @@ type Pod struct {
 	ScheduledAt time.Time `json:"scheduledAt,omitzero"`
 	Terminating bool      `json:"terminating,omitempty"`
 	Crashing    bool      `json:"crashing,omitempty"`
-	// Unaffected is true if the Pod reads none of the keys that the query names.
-	Unaffected bool `json:"-"`
-	// onlyOlderThanContents is true if the Pod is stale only by the stricter rule for expected values.
-	onlyOlderThanContents bool
+	podIdentity
+	// unaffected is true if the Pod reads none of the keys that the query names.
+	unaffected bool
 	Result
 }
 
@@ -147,8 +151,20 @@ type Result = review.PodResult
 // parallelNamespaces is how many of the chosen namespaces are read at the same time.
 const parallelNamespaces = 8
 
-// Run reads the cluster and checks the Pods. It reads chosen namespaces one by one, because the user may have no permission beyond them.
+// Run reads the cluster and checks the Pods.
 func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report, error) {
+	startedAt := cluster.Now()
+	report, err := checkNamespaces(ctx, cluster, query)
+	if err != nil {
+		return nil, err
+	}
+	report.startedAt = startedAt.UTC()
+	report.endedBy = cluster.Clock.AfterLastResponse().Add(time.Second).UTC() // The API server tells its time in whole seconds.
+	return report, nil
+}
+
+// checkNamespaces reads chosen namespaces one by one, because the user may have no permission beyond them.
+func checkNamespaces(ctx context.Context, cluster *connection.Cluster, query Query) (*Report, error) {
 	kick, err := readInstallation(ctx, cluster, query.In.Single())
 	if err != nil {
 		return nil, err
@@ -174,6 +190,7 @@ func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report
 	merged := &Report{Now: cluster.Now().UTC(), In: query.In, Namespaces: namespaces, Sources: []Source{}}
 	merged.source = query.Source
 	merged.withoutKick = true
+	merged.replacements = map[types.NamespacedName]string{}
 	merged.searched = query.OldValue != nil
 	for n, part := range parts {
 		switch {
@@ -197,7 +214,9 @@ func (r *Report) add(part *Report, namespace string) {
 	r.withoutKick = r.withoutKick && part.withoutKick
 	r.Sources = append(r.Sources, part.Sources...)
 	r.OldValue = append(r.OldValue, part.OldValue...)
-	r.FormerReaders = append(r.FormerReaders, part.FormerReaders...)
+	r.NotUnpacked = append(r.NotUnpacked, part.NotUnpacked...)
+	r.listedPods = append(r.listedPods, part.listedPods...)
+	maps.Copy(r.replacements, part.replacements)
 	r.Warnings = append(r.Warnings, part.Warnings...)
 	for _, forbiddenRead := range part.ForbiddenReads {
 		r.ForbiddenReads = append(r.ForbiddenReads, "Namespace "+namespace+": "+forbiddenRead)
@@ -212,6 +231,7 @@ func (r *Report) add(part *Report, namespace string) {
 // sort puts the worst first, then sorts by rank, and then puts first the source that has been old for longest.
 func (r *Report) sort() {
 	r.OldValue = sortedPlaces(r.OldValue)
+	r.NotUnpacked = sortedPlaces(r.NotUnpacked)
 	for _, source := range r.Sources {
 		slices.SortFunc(source.Consumers, func(a, b Consumer) int {
 			return cmp.Or(a.State.Compare(b.State), cmp.Compare(a.Owner, b.Owner))
@@ -273,6 +293,6 @@ func (r *Report) DropUpToDate() {
 
 // Verified reports whether everything could be checked, every Pod is up to date, and the old value was not found.
 func (r *Report) Verified() bool {
-	findings := len(r.ForbiddenReads) + len(r.Warnings) + len(r.OldValue)
+	findings := len(r.ForbiddenReads) + len(r.Warnings) + len(r.OldValue) + len(r.NotUnpacked)
 	return findings == 0 && !slices.ContainsFunc(r.Sources, func(s Source) bool { return s.State != UpToDate })
 }

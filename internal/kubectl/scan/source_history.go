@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -9,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -32,10 +34,8 @@ type sourceHistory struct {
 	// written is the last write by an owner of content. untimedChange is a later change that KICK has reported, such as the removal of a
 	// key.
 	written, untimedChange time.Time
-	// keys are the names of the source's keys, nil unless the scan has read its values.
-	keys []string
-	// notBefore is the earliest time at which a Pod that has the expected values provably was scheduled, zero if KICK's record decides.
-	notBefore time.Time
+	// valuesRead is true if Facts has the values. byValue is the result of Query.checksByValue.
+	valuesRead, byValue bool
 }
 
 func (i *inventory) metadata(key source.Key) *metav1.PartialObjectMetadata {
@@ -47,7 +47,7 @@ func (i *inventory) metadata(key source.Key) *metav1.PartialObjectMetadata {
 func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time) *sourceHistory {
 	h := &sourceHistory{
 		Source:   Source{Namespace: key.Namespace, Kind: key.Kind, Name: key.Name, State: UpToDate, Consumers: []Consumer{}},
-		metadata: i.metadata(key),
+		metadata: i.metadata(key), byValue: i.query.checksByValue(key),
 	}
 	last, asked := i.webhookStates[key]
 	h.record = ledger.Import(last.Record)
@@ -62,12 +62,13 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	if h.Missing {
 		return h
 	}
-	h.Version = h.metadata.ResourceVersion
-	h.Contents = i.contents[key]
-	h.keys = i.keys[key]
+	values, valuesRead := i.contents[key]
+	h.valuesRead = valuesRead
+	h.Facts.Values = values.Values
+	h.Facts.Version = h.metadata.ResourceVersion
 	if i.fromWebhookOnly && last.ReadVersion == "" {
 		h.unknownReason = "you may not read the " + string(key.Kind) + ", and KICK does not answer or has not read it yet"
-		h.unread = true
+		h.UnreadReason = h.unknownReason
 		return h
 	}
 	h.written = source.LastWrite(h.metadata)
@@ -81,7 +82,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	read := sourcerecord.ReadInput{
 		Current:  sourcerecord.SourceVersion{ResourceVersion: h.metadata.ResourceVersion, LastWrite: h.written},
 		Recorded: sourcerecord.SourceVersion{ResourceVersion: last.ReadVersion, LastWrite: last.ReadAt},
-		Watched:  followed && managerRuns && h.Contents == nil, // With the values at hand, nothing waits for KICK.
+		Watched:  followed && managerRuns && !h.byValue,
 	}
 	if read.Watched { // Otherwise nobody is going to read the later writes, and the record is outdated.
 		read.Awaited = i.query.Awaited[key]
@@ -111,20 +112,39 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		h.unknownReason = "KICK has not yet recorded the last write" + inspect.UnreadHint
 	case sourcerecord.WriteRead:
 	}
-	h.unread = h.unknownReason != ""
+	if !h.byValue {
+		h.UnreadReason = h.unknownReason
+	}
 	h.setTime(timeutil.Latest(requested, last.LastChange))
-	h.checkTimestamps(i.query.Source.Name != "")
+	if h.byValue {
+		h.relyOnValues(values.immutable)
+	}
 	return h
 }
 
-// checkTimestamps applies the stricter rules for a source that the query names.
-func (h *sourceHistory) checkTimestamps(named bool) {
-	if named {
-		h.TimestampDoubt = h.timestampDoubt()
+// relyOnValues drops the doubts about the time of the last change, which revocation.Decide settles without KICK.
+func (h *sourceHistory) relyOnValues(immutable bool) {
+	h.unknownReason = ""
+	h.assumedReason = ""
+	if immutable && !h.recorded() {
+		h.Facts.MayBeCached = true
+		h.assumedReason = "the " + string(h.Kind) + " is immutable, and only KICK can tell whether it has replaced one of the same name, " +
+			"which a kubelet may still serve"
 	}
-	if h.Contents != nil {
-		h.relyOnContents()
+}
+
+// removedKey names a key that the source lacks, and without which a container of the Pod could not have started. It is empty for none.
+// Nothing else shows such a removal without KICK's record.
+func (h *sourceHistory) removedKey(pod *freshness.Pod, refs []sourceref.Reference) string {
+	started := func(reader sourceref.Reader) bool { return !pod.Starts[reader.Container].First.IsZero() }
+	for _, ref := range refs {
+		for _, key := range ref.RequiredKeys {
+			if h.valuesRead && !slices.Contains(h.Facts.Values.Keys, key) && slices.ContainsFunc(ref.Readers, started) {
+				return key
+			}
+		}
 	}
+	return ""
 }
 
 // setTime sets the time of the last change or write. reported is the last change that a request or KICK's webhook has named.

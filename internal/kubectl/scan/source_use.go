@@ -67,19 +67,16 @@ func (u *sourceUse) consumer() Consumer {
 			continue
 		}
 		result := Pod{Name: pod.Name, ScheduledAt: pod.ScheduledAt.UTC(), Terminating: pod.Terminating()}
+		result.podIdentity = u.owner.identities[pod.Name]
 		result.Crashing = pod.Crashing && !pod.Terminating()
 		if _, reads := onlyKeys(sourceref.Merge(refs)[0], u.keys); len(u.keys) > 0 && !reads {
-			result.Unaffected = true
+			result.unaffected = true
 			result.Result = Result{State: UpToDate, Why: "the Pod reads none of the keys that you named"}
 		} else {
 			result.Result = u.checkPod(pod, refs, stale[pod.Name])
 		}
 		if key := u.history.removedKey(pod, refs); key != "" && !result.State.Stale() {
 			result.Result = Result{State: Deleted, Why: "the Pod started with the key " + key + ", which no longer exists"}
-		}
-		if !result.State.Stale() && !pod.ScheduledAt.IsZero() && pod.ScheduledAt.Before(u.history.notBefore) {
-			result.Result = u.history.olderThanContents()
-			result.onlyOlderThanContents = true
 		}
 		consumer.Pods = append(consumer.Pods, result)
 	}
@@ -92,8 +89,8 @@ func (u *sourceUse) consumer() Consumer {
 func (u *sourceUse) result(pod *freshness.Pod, stale bool) Result {
 	h := u.history
 	use := review.PodUse{
-		Pod: pod, Reference: u.reference, StaticRefs: u.owner.staticRefs[pod.Name], Stale: stale, Trusted: u.trusted, Strict: u.named,
-		Missing: h.Missing, Recorded: h.record != nil, ImmutableRecreated: h.immutableRecreated,
+		Pod: pod, Reference: u.reference, StaticRefs: u.owner.staticRefs[pod.Name], Stale: stale, Trusted: u.trusted,
+		Strict: u.named || h.byValue, Missing: h.Missing, Recorded: h.record != nil, ImmutableRecreated: h.immutableRecreated,
 		UnknownReason: h.unknownReason, AssumedReason: h.assumedReason,
 	}
 	if stale {

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -101,13 +102,19 @@ func (r *Report) writePlaces(w *text.Writer) {
 		})
 		w.Line("")
 		w.Line("Found the old value in %s in %s.", textutil.Plural(len(r.OldValue), "place", "places"), r.In)
-	case len(r.ForbiddenReads) > 0:
+	case len(r.ForbiddenReads)+len(r.NotUnpacked) > 0:
 		w.Line("The search for the old value is incomplete.")
 	default:
 		w.Line("No Secret, ConfigMap or Pod spec in %s has the old value.", r.In.Any())
 	}
+	for _, place := range r.NotUnpacked {
+		w.Line("%s in namespace %s: %s %s.", place.Object, place.Namespace, place.Part, TooLarge)
+	}
 	w.Line("")
 }
+
+// TooLarge ends a sentence about a key that the search has not unpacked completely.
+var TooLarge = fmt.Sprintf("is too large to search completely (over %d MiB unpacked)", credential.MaxUnpackedSize>>20)
 
 // writeRows writes the heading and the rows, without the columns that say nothing.
 func (r *Report) writeRows(w *text.Writer, rows [][]string, wide bool) {
@@ -165,6 +172,15 @@ func (r *Report) countStale() (changed, written int) {
 	return changed, len(lacksChange) - changed
 }
 
+func (r *Report) countReaders() (readers int) {
+	for _, pod := range r.listedPods {
+		if pod.ReadsOldValue {
+			readers++
+		}
+	}
+	return readers
+}
+
 func (r *Report) summary() string {
 	const olderThanWrite = " older than a write that may or may not have changed a value."
 	changed, written := r.countStale()
@@ -172,6 +188,8 @@ func (r *Report) summary() string {
 	switch {
 	case r.Pods == 0:
 		return "Found no running Pod to check in " + r.In.Any() + "."
+	case len(r.OldValue) > 0:
+		return "Checked " + pods + ": " + textutil.Plural(r.countReaders(), "reads", "read") + " the old value."
 	case changed > 0 && written > 0:
 		return fmt.Sprintf("Checked %s: %d may have an old value, and %s", pods, changed, textutil.Plural(written, "more is", "more are")) +
 			olderThanWrite
@@ -179,8 +197,6 @@ func (r *Report) summary() string {
 		return fmt.Sprintf("Checked %s: %d may have an old value.", pods, changed)
 	case written > 0:
 		return "Checked " + pods + ": " + textutil.Plural(written, "is", "are") + olderThanWrite
-	case len(r.OldValue) > 0 && len(r.Sources) == 0:
-		return "Checked " + pods + ": none is older than the last change of a Secret or ConfigMap that it uses."
 	case !r.Verified():
 		return "Checked " + pods + ", but the result is incomplete."
 	case r.source.Name != "":
@@ -313,20 +329,24 @@ func (c *Consumer) Message() string {
 	if !c.State.Stale() {
 		return message + ", because " + c.Why + CrashingSuffix(c.Crashing())
 	}
-	message += CrashingSuffix(c.Crashing())
-	switch restart := c.Restart; {
-	case restart.Automatic && restart.Freeze != "":
-		return message + "; waiting for " + restart.Summary + ", because " + restart.Freeze
-	case restart.Automatic:
-		return message + "; waiting for " + restart.Summary
-	case restart.Unknown:
-		return message + "; " + restart.Summary
-	case restart.Stalled:
-		return message + "; " + restart.Summary + "; for the cause and the fix, run: " + restart.Remedy
-	case restart.Freeze != "":
-		return message + "; nothing will restart it, because " + restart.Summary + " (" + restart.Freeze + ")"
+	return c.Restart.After(message + CrashingSuffix(c.Crashing()))
+}
+
+// After continues a message about stale Pods with what will replace them.
+func (r Restart) After(message string) string {
+	switch {
+	case r.Automatic && r.Freeze != "":
+		return message + "; waiting for " + r.Summary + ", because " + r.Freeze
+	case r.Automatic:
+		return message + "; waiting for " + r.Summary
+	case r.Unknown:
+		return message + "; " + r.Summary
+	case r.Stalled:
+		return message + "; " + r.Summary + "; for the cause and the fix, run: " + r.Remedy
+	case r.Freeze != "":
+		return message + "; nothing will restart it, because " + r.Summary + " (" + r.Freeze + ")"
 	default:
-		return message + "; nothing will restart it, because " + restart.Summary + "; to fix: " + restart.Remedy
+		return message + "; nothing will restart it, because " + r.Summary + "; to fix: " + r.Remedy
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
-// readTimeout is how long a scan waits for KICK to read the last writes. After that, their Pods are reported as Unknown.
-const readTimeout = 20 * time.Second
+// ReadTimeout is how long a scan waits for KICK to read the last writes. After that, their Pods are reported as Unknown.
+const ReadTimeout = 20 * time.Second
 
 // Versions holds a resourceVersion for each source. A source with a heartbeat in an annotation is hardly ever recorded at its current
 // version, so a command fixes the versions that it waits for.
@@ -22,7 +22,7 @@ type Versions map[source.Key]string
 func (r *Report) Versions() Versions {
 	versions := Versions{}
 	for i := range r.Sources {
-		versions[r.Sources[i].Key()] = r.Sources[i].Version
+		versions[r.Sources[i].Key()] = r.Sources[i].Facts.Version
 	}
 	return versions
 }
@@ -34,14 +34,14 @@ func (s *Source) Key() source.Key {
 
 // RunAfterRead scans until KICK has read the writes that were made before the first scan.
 func RunAfterRead(ctx context.Context, s *session.Session, query Query) (*Report, error) {
-	deadline := timeutil.Earliest(s.Now().Add(readTimeout), query.ReadDeadline)
+	deadline := timeutil.Earliest(s.Now().Add(ReadTimeout), query.ReadDeadline)
 	query.Awaited = nil
 	for {
 		report, err := Run(ctx, s.Cluster, query)
 		if err != nil {
 			return nil, err
 		}
-		n := slices.IndexFunc(report.Sources, func(source Source) bool { return source.unread })
+		n := slices.IndexFunc(report.Sources, func(source Source) bool { return source.UnreadReason != "" })
 		if n < 0 || s.Now().After(deadline) {
 			return report, nil
 		}

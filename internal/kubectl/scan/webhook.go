@@ -92,6 +92,33 @@ func (i *inventory) queryWebhook(ctx context.Context) (complete bool) {
 	return len(i.webhookStates) > 0 && !denied && !slices.ContainsFunc(slices.Collect(maps.Values(i.owners)), unreported)
 }
 
+// queryRecords asks for KICK's record of each source whose values were read and whose Pods count. A record only makes the time of the last
+// change more exact, so after an error the timestamps stand in.
+func (i *inventory) queryRecords(ctx context.Context) {
+	i.webhookStates = map[source.Key]facts.SourceReadState{}
+	used := i.usedSources()
+	for _, w := range i.workloads {
+		o := i.owners[w.UID()]
+		references := i.followedReferences(o)
+		if len(i.forbiddenPolicyReads) > 0 {
+			references = o.references
+		}
+		for _, reference := range references {
+			key := source.Key{Namespace: o.namespace, Source: reference.Source}
+			counts := used.Has(key) || key.Source == i.query.Source
+			if _, asked := i.webhookStates[key]; asked || !counts || i.metadata(key) == nil || i.unrelated(key) {
+				continue
+			}
+			switch readState, err := inspect.QueryReadState(ctx, i.Client, w, key.Source); {
+			case errors.Is(err, inspect.ErrNoResponse): // Each further question would wait for its timeout.
+				return
+			case readState != nil && readState.ReadVersion != "":
+				i.webhookStates[key] = *readState
+			}
+		}
+	}
+}
+
 // mayUse reports whether an owner refers to a source. Without the list of sources, a matching pattern in its annotations is enough.
 func (i *inventory) mayUse(o *owner, name sourceref.Source) bool {
 	unlisted := i.sources[name.Kind] == nil

@@ -100,9 +100,9 @@ func CheckExists(query scan.Query, report *scan.Report) error {
 // InvalidKeyMessage says why --key is invalid for one copy of a source. It is empty if the keys are valid.
 func InvalidKeyMessage(source *scan.Source) string {
 	name := source.Entry() + " in namespace " + source.Namespace
-	switch source.Rotation.State {
+	switch source.Facts.Rotation.State {
 	case sourcerecord.NoSuchKey:
-		return name + " does not have " + KeyList(source.Rotation.Keys) + ": check --key and the namespaces"
+		return name + " does not have " + KeyList(source.Facts.Rotation.Keys) + ": check --key and the namespaces"
 	case sourcerecord.KeysNotRecorded:
 		return name + " has too many keys for KICK to record them one by one: remove --key"
 	default:

@@ -2,9 +2,9 @@ package wait
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
 
@@ -51,8 +51,14 @@ func (f failure) Error() string {
 	return listError(f.heading, f.reasons).Error()
 }
 
-func outcomeOf(err error, caveats []string, report *scan.Report) Outcome {
-	outcome := Outcome{Result: Verified, Caveats: slices.Clone(caveats), Report: report}
+// outcomeOf describes the end of a wait. The round is the last complete one, nil for none.
+func outcomeOf(err error, last *round) Outcome {
+	outcome := Outcome{Result: CannotVerify}
+	if last != nil {
+		outcome.Result = resultOf(last.Result)
+		outcome.Caveats = last.caveats()
+		outcome.Report = last.report()
+	}
 	switch known, classified := errors.AsType[failure](err); {
 	case classified:
 		outcome.Result = known.result
@@ -60,8 +66,19 @@ func outcomeOf(err error, caveats []string, report *scan.Report) Outcome {
 	case err != nil:
 		outcome.Result = Failed
 		outcome.Reasons = []string{err.Error()}
-	case len(caveats) > 0:
-		outcome.Result = CannotVerify
 	}
 	return outcome
+}
+
+func resultOf(decided revocation.Result) Result {
+	switch decided {
+	case revocation.Verified:
+		return Verified
+	case revocation.RolledBack:
+		return RolledBack
+	case revocation.Mismatch:
+		return Mismatch
+	default:
+		return CannotVerify
+	}
 }

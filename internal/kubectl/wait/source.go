@@ -1,185 +1,199 @@
 package wait
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
-	"github.com/kick-dev/kick/internal/kubectl/selection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/kubectl/statefile"
 )
 
-// sourceWait waits until the old values are gone from a source, from its copies in other namespaces, and from every Pod.
+// sourceWait repeats its scans until revocation.Decide has a final result.
 type sourceWait struct {
 	*session.Session
-	// query names no source if the wait is only for oldValue, which is nil without that flag.
-	query    scan.Query
-	oldValue *oldValueCheck
-	strict   bool
-	sleep    func(context.Context, time.Duration) bool
-	// rotated holds, by namespace, each copy as it was last seen with the new values.
-	rotated map[string]scan.Source
-	awaited awaitedWrites
-	// lastLines are the lines of the last scan, nil before the first.
-	lastLines    []string
-	last         scans
-	caveats      []string
-	scanDuration time.Duration
+	options Options
+	goal    revocation.Goal
+	// copiesQuery is for the named source, and searchQuery for the old value. The goal says which of them run.
+	copiesQuery, searchQuery scan.Query
+	memory                   revocation.Memory
+	// state is nil without a state file.
+	state *statefile.File
+	// last is the last complete round, nil for none.
+	last *round
 }
-
-// scans are the results of one round: for the source, and for the old value. If the wait is for one of them, both are that result.
-type scans struct{ source, search *scan.Report }
 
 // ForSource waits until no Pod has an old value of the Secret or ConfigMap that the query names, in the query's namespaces. With an old
 // value in the options, the query need not name a source.
 func ForSource(ctx context.Context, s *session.Session, query scan.Query, options Options) error {
-	query.BeforeRevocation = true
-	query.Expected = options.Expected
-	query.Rotation = sourcerecord.Rotation{Keys: options.Keys, Since: options.Since.Truncate(time.Second), WaitStartedAt: options.StartedAt}
-	w := &sourceWait{
-		Session: s, query: query, strict: options.Strict || len(options.Expected) > 0, sleep: options.sleep,
-		rotated: map[string]scan.Source{},
-	}
-	if options.OldValue != nil {
-		w.oldValue = &oldValueCheck{scan.Query{In: query.In, OldValue: options.OldValue}}
-	}
+	w := newSourceWait(s, query, options)
 	err := w.run(ctx)
 	if options.OnOutcome == nil {
 		return err
 	}
-	if w.last.source != nil {
-		w.last.source.OldValue = w.last.search.OldValue
+	return errors.Join(err, options.OnOutcome(outcomeOf(err, w.last)))
+}
+
+func newSourceWait(s *session.Session, query scan.Query, options Options) *sourceWait {
+	since := options.Since.Truncate(time.Second)
+	return &sourceWait{
+		Session: s, options: options,
+		goal: revocation.Goal{
+			Source: query.Source, CopiesIn: query.In.Names, Expected: options.Expected.Keys(), Since: since,
+			OldValue: options.OldValue != nil, Unrelated: options.Unrelated,
+			Strict: options.Strict || len(options.Expected) > 0 || options.StateFile != "",
+		},
+		copiesQuery: scan.Query{
+			In: query.In, Source: query.Source, BeforeRevocation: true, Expected: options.Expected,
+			Rotation: sourcerecord.Rotation{Keys: options.Keys, Since: since, WaitStartedAt: options.StartedAt},
+		},
+		searchQuery: scan.Query{In: query.In, OldValue: options.OldValue},
 	}
-	return errors.Join(err, options.OnOutcome(outcomeOf(err, w.caveats, w.last.source)))
 }
 
 func (w *sourceWait) run(ctx context.Context) error {
-	// The first scan is not retried, so that a wrong address fails at once.
-	for found, err := w.scan(ctx); ctx.Err() == nil; found, err = session.RetryWhileUnavailable(ctx, w.Console, w.scan) {
+	if w.options.StateFile != "" {
+		state, err := statefile.Load(w.options.StateFile)
 		if err != nil {
 			return err
 		}
-		progress := w.progressOf(found)
-		w.last = found
-		w.caveats = progress.allCaveats()
-		if repeat := w.awaitsKick() && w.awaited.update(found.source, &progress); repeat {
-			continue
+		if err := w.resume(ctx, state); err != nil {
+			return err
 		}
-		if w.awaitsKick() {
-			for _, line := range w.unverifiedWrites(found.source) {
-				progress.fail(CannotVerify, line)
-			}
-		}
-		if len(progress.failure.reasons) > 0 {
-			return progress.failure
-		}
-		if progress.done() {
-			return progress.printSummary(w.Console, found.source, w.query, w.strict)
-		}
-		w.printNewLines(progress.lines(w.query))
-		w.sleep(ctx, max(session.PollInterval, 3*w.scanDuration)) // A slow scan is repeated less often.
 	}
-	stopped := failure{Interrupted, session.StopReason(ctx) + " waiting for " + subjectOf(w.query), w.lastLines}
+	var printed []string
+	// The first round is not retried, so that a wrong address fails at once.
+	for r, err := w.check(ctx); ctx.Err() == nil; r, err = session.RetryWhileUnavailable(ctx, w.Console, w.check) {
+		if err != nil {
+			return err
+		}
+		if err := w.save(r.Result == revocation.Verified); err != nil {
+			return err
+		}
+		switch r.Result {
+		case revocation.Verified, revocation.Assumed:
+			w.printNew(r.summary(), nil)
+			return nil
+		case revocation.Recheck:
+		case revocation.Pending:
+			pending := r.progress()
+			if !slices.Equal(pending, printed) {
+				w.sleepUntilRestartsCount(ctx, r.Findings)
+			}
+			w.printNew(pending, printed)
+			printed = pending
+			w.options.sleep(ctx, max(session.PollInterval, 3*r.duration)) // A slow scan is repeated less often.
+		default:
+			return r.failure()
+		}
+	}
+	stopped := failure{Interrupted, session.StopReason(ctx) + " waiting for " + subjectOf(w.goal), printed}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		stopped.result = TimedOut
 	}
 	return stopped
 }
 
-// awaitsKick reports whether the result rests on KICK's record of the source.
-func (w *sourceWait) awaitsKick() bool {
-	return w.query.Source.Name != "" && len(w.query.Expected) == 0
-}
-
-// progressOf classifies one round.
-func (w *sourceWait) progressOf(found scans) (progress sourceProgress) {
-	if w.query.Source.Name != "" {
-		progress = progressOf(found.source, w.query, w.strict)
-		progress.addLostValues(w.last.source, found.source, w.query.Expected)
-		switch missing := selection.CheckExists(w.query, found.source); {
-		case missing == nil:
-		case w.lastLines == nil:
-			progress.failure = failure{result: Mismatch, reasons: []string{missing.Error()}}
-		case progress.pods > 0, !w.query.Rotation.Since.IsZero(), !w.awaitsKick(): // It may be recreated, as by kubectl replace --force.
-			progress.pending = append(progress.pending, missing.Error())
+// check scans and decides once. It reads the named source last, so that a rollback during a long search is seen.
+func (w *sourceWait) check(ctx context.Context) (r *round, err error) {
+	r = &round{goal: w.goal, query: w.copiesQuery, withState: w.state != nil}
+	startedAt := w.Now()
+	if w.goal.OldValue {
+		query := w.searchQuery
+		query.Unrelated = w.goal.Unrelated
+		query.Awaited = versionsOf(w.memory.AwaitedInSearch())
+		for key := range w.memory.Places {
+			query.FormerPlaces = append(query.FormerPlaces, source.Key(key))
+		}
+		if r.search, err = scan.Run(ctx, w.Cluster, query); err != nil {
+			return nil, err
 		}
 	}
-	if w.oldValue != nil {
-		progress.addOldValue(found.search, w.query.Source)
-	}
-	return progress
-}
-
-// scan reads the named source last, so that a rollback during a long search is seen.
-func (w *sourceWait) scan(ctx context.Context) (found scans, err error) {
-	defer func(startedAt time.Time) { w.scanDuration = time.Since(startedAt) }(time.Now())
-	if w.oldValue != nil {
-		if found.search, err = w.oldValue.run(ctx, w.Cluster); err != nil || w.query.Source.Name == "" {
-			return scans{found.search, found.search}, err
+	if w.goal.Source.Name != "" {
+		r.query.Awaited = versionsOf(w.memory.AwaitedCopies())
+		if r.copies, err = scan.Run(ctx, w.Cluster, r.query); err != nil {
+			return nil, err
 		}
 	}
-	w.query.Awaited = w.awaited.versions
-	w.query.Previous = w.last.source
-	if found.source, err = scan.Run(ctx, w.Cluster, w.query); err != nil {
-		return found, err
+	r.duration = w.Now().Sub(startedAt)
+	r.Decision = revocation.Decide(w.goal, w.memory, revocation.Snapshot{Search: r.search.ForRevocation(), Copies: r.copies.ForRevocation()})
+	r.markRejectedPods()
+	w.memory = r.Memory
+	if !r.Findings.Has(revocation.NotReadable) {
+		w.last = r
 	}
-	if report := found.source; len(report.ForbiddenReads) > 0 {
-		heading := "cannot check which Pods have an old value of " + w.query.Source.DisplayName() + " in " + report.In.String()
-		return found, failure{CannotVerify, heading, report.ForbiddenReads}
-	}
-	found.search = cmp.Or(found.search, found.source)
-	return found, nil
+	return r, nil
 }
 
-// subjectOf names what a wait is for.
-func subjectOf(query scan.Query) string {
-	if query.Source.Name == "" {
-		return "the old value to be gone"
+func versionsOf(awaited map[revocation.Key]string) scan.Versions {
+	versions := scan.Versions{}
+	for key, version := range awaited {
+		versions[source.Key(key)] = version
 	}
-	return query.Source.DisplayName()
+	return versions
 }
 
-// printNewLines prints the lines that are new.
-func (w *sourceWait) printNewLines(lines []string) {
+// resume continues the rotation of a state file.
+func (w *sourceWait) resume(ctx context.Context, state *statefile.File) error {
+	namespaces, err := state.Namespaces(ctx, w.Cluster)
+	if err != nil {
+		return err
+	}
+	// After a search of all namespaces, the flags choose the copies, because another team may have a Secret of the same name.
+	if choosesCopies := w.options.NamespacesChosen && namespaces.All(); !choosesCopies {
+		if w.options.NamespacesChosen {
+			if err := state.CheckSame(w.searchQuery.In, namespaces); err != nil {
+				return err
+			}
+		}
+		w.copiesQuery.In = namespaces
+		w.goal.CopiesIn = nil // A namespace may have had the value under another name.
+	}
+	w.searchQuery.In = namespaces
+	w.goal.Unrelated = w.goal.Unrelated.Union(state.Unrelated)
+	w.memory = state.Memory
+	w.state = state
+	return nil
+}
+
+// save stores the memory. A file stays finished until the old value is found again.
+func (w *sourceWait) save(finished bool) error {
+	if w.state == nil || !w.memory.Found || w.last == nil || w.last.Findings.Has(revocation.OtherOldValue) {
+		return nil
+	}
+	stillFinished := w.state.Finished && !w.last.Findings.Has(revocation.OldValueFound)
+	w.state.Finished = finished || stillFinished
+	w.state.Unrelated = w.goal.Unrelated
+	w.state.Memory = w.memory
+	return w.state.Save()
+}
+
+// maxAdviceDelay is the most by which a first read can lie ahead, unless a clock has jumped.
+const maxAdviceDelay = 3 * time.Second
+
+// sleepUntilRestartsCount delays the advice to restart until a new Pod would be newer than a first read, in whole seconds.
+func (w *sourceWait) sleepUntilRestartsCount(ctx context.Context, findings revocation.Findings) {
+	var latest time.Time
+	for _, finding := range findings {
+		if !finding.Automatic && finding.Change.Basis == revocation.ByFirstRead {
+			latest = timeutil.Latest(latest, finding.Change.By.Truncate(time.Second).Add(time.Second))
+		}
+	}
+	if now := w.Now(); latest.After(now) {
+		w.options.sleep(ctx, min(latest.Sub(now), maxAdviceDelay))
+	}
+}
+
+func (w *sourceWait) printNew(lines, printed []string) {
 	for _, line := range lines {
-		if !slices.Contains(w.lastLines, line) {
+		if !slices.Contains(printed, line) {
 			w.PrintLine("%s", line)
 		}
 	}
-	w.lastLines = lines
-}
-
-// unverifiedWrites names the copies that were written again after the rotation, while KICK could not compare their contents.
-func (w *sourceWait) unverifiedWrites(report *scan.Report) (failures []string) {
-	if !failsOnRevert(w.query) {
-		return nil
-	}
-	for _, source := range report.Sources {
-		now := source.Rotation
-		before, known := w.rotated[source.Namespace]
-		compared := before.Rotation.Compared && now.Compared
-		switch {
-		case source.Version == "":
-			continue
-		case known && before.Version != source.Version && !compared:
-			failures = append(failures, fmt.Sprintf("%s in namespace %s was written again during the wait, and KICK cannot compare its "+
-				"contents, so the old value may be back: do not revoke it. %s",
-				source.Entry(), source.Namespace, expectHint))
-		}
-		if now.State != sourcerecord.NotReplaced && now.Unread == "" {
-			w.rotated[source.Namespace] = source
-		}
-	}
-	return failures
-}
-
-// failsOnRevert reports whether a revert to earlier content fails the wait. A setting in a ConfigMap is often switched on and off.
-func failsOnRevert(query scan.Query) bool {
-	return query.Source.Kind == v1alpha1.Secret || !query.Rotation.Since.IsZero()
 }

@@ -1,5 +1,5 @@
 // Package wait implements `kubectl kick wait`. It waits until the Pods of some workloads are up to date, or until no Pod has an
-// old value of a Secret or ConfigMap. It only reads.
+// old value of a Secret or ConfigMap. It only reads the cluster.
 package wait
 
 import (
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/credential"
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -22,6 +23,12 @@ type Options struct {
 	// Expected are the values that a source has to have, and OldValue is the value that has to be gone, nil for none.
 	Expected scan.Expected
 	OldValue *credential.Search
+	// Unrelated are the sources whose earlier contents did not have the old value.
+	Unrelated revocation.Patterns
+	// StateFile keeps what the searches for the old value have seen, and is empty for none. It names the namespaces too.
+	// NamespacesChosen is true if the user has also named some, which then have to agree.
+	StateFile        string
+	NamespacesChosen bool
 	// StartedAt is when the user ran the command, on the API server's clock. The wait is for the changes made before then.
 	StartedAt time.Time
 	// Since is the time of --changed-since, zero without that flag.

@@ -1,10 +1,8 @@
-package wait
+package revocation
 
 import (
 	"maps"
 	"time"
-
-	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
 
 // maxExtensions lets the wait end for a source whose owner writes it all the time.
@@ -15,9 +13,9 @@ const maxExtensions = 5
 // The write that makes the Pods look up to date may be a revert that KICK has not read yet. So the wait ends only with the versions from a
 // scan that found nothing else to wait for. After that scan, a write by an owner of the content prolongs the wait. A heartbeat does not.
 type awaitedWrites struct {
-	versions scan.Versions
-	// lastWrites holds, by namespace, the last write by an owner of content in these versions.
-	lastWrites map[string]time.Time
+	versions map[Key]string
+	// lastWrites holds the last write by an owner of content in these versions.
+	lastWrites map[Key]time.Time
 	// final is true if the versions are from that scan or a later one.
 	final bool
 	// extensions counts the writes by owners of content since a Pod or a copy was last pending.
@@ -25,11 +23,12 @@ type awaitedWrites struct {
 }
 
 // update takes in a scan, and reports whether the scan has to be repeated for later writes.
-func (a *awaitedWrites) update(report *scan.Report, progress *sourceProgress) (repeat bool) {
-	versions := report.Versions()
-	lastWrites := map[string]time.Time{}
-	for _, source := range report.Sources {
-		lastWrites[source.Namespace] = source.Rotation.LastWrite
+func (a *awaitedWrites) update(copies []Source, findings Findings) (repeat bool) {
+	versions := map[Key]string{}
+	lastWrites := map[Key]time.Time{}
+	for _, source := range copies {
+		versions[source.Key] = source.Version
+		lastWrites[source.Key] = source.Timestamps.LastWrite
 	}
 	ownerHasWritten := !maps.EqualFunc(lastWrites, a.lastWrites, time.Time.Equal)
 	switch {
@@ -37,7 +36,7 @@ func (a *awaitedWrites) update(report *scan.Report, progress *sourceProgress) (r
 	case ownerHasWritten && a.extensions < maxExtensions:
 		a.extensions++
 		repeat = true
-	case progress.done() && !a.final:
+	case len(findings.With(Waits, WaitsForRead)) == 0 && !a.final:
 		a.final = true
 		repeat = true
 	}
@@ -45,7 +44,7 @@ func (a *awaitedWrites) update(report *scan.Report, progress *sourceProgress) (r
 	case repeat, a.versions == nil:
 		a.versions = versions
 		a.lastWrites = lastWrites
-	case len(progress.pending) > 0:
+	case len(findings.With(Waits)) > 0:
 		a.final = false
 		a.extensions = 0
 	}

@@ -1,0 +1,70 @@
+package revocation
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kick-dev/kick/internal/core/credential"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+)
+
+// checkByValue proves a copy that has every expected value, and reports whether it has. No history matters.
+func (c *check) checkByValue(source *Source, scan *Scan) bool {
+	if source.Missing {
+		c.note(Finding{Kind: CopyMissing, Source: source.Key})
+		return false
+	}
+	if source.Rotation.State == sourcerecord.NoSuchKey {
+		c.note(Finding{Kind: NoSuchKey, Source: source.Key, Keys: source.Rotation.Keys})
+	}
+	remembered := c.Memory.copies[source.Key]
+	remembered.expected = nil
+	for _, key := range c.goal.Expected {
+		if source.hasExpected(key) {
+			remembered.expected = append(remembered.expected, key)
+		} else {
+			c.note(Finding{Kind: source.difference(key), Source: source.Key, Keys: []string{key}})
+		}
+	}
+	complete := len(remembered.expected) == len(c.goal.Expected)
+	if complete {
+		c.proofs++
+	} else {
+		remembered.unexpected = OldVersion{Version: source.Version, LastWrite: source.Timestamps.LastWrite, LastSeen: scan.StartedAt}
+	}
+	c.Memory.copies[source.Key] = remembered
+	return complete
+}
+
+func (s *Source) hasExpected(key string) bool {
+	comparison, present := s.Values.Comparisons[key]
+	return present && comparison == credential.Equal
+}
+
+func (s *Source) difference(key string) Kind {
+	switch comparison, present := s.Values.Comparisons[key]; {
+	case !present:
+		return KeyMissing
+	case comparison == credential.FinalNewline:
+		return FinalNewline
+	case comparison == credential.Encoding:
+		return OtherEncoding
+	default:
+		return OtherValue
+	}
+}
+
+// checkLostValues notes each copy that had an expected value in the last snapshot, and has been changed or deleted since.
+func (c *check) checkLostValues(copies []Source) {
+	current := map[Key]Source{}
+	for _, source := range copies {
+		current[source.Key] = source
+	}
+	for _, key := range slices.SortedFunc(maps.Keys(c.Memory.copies), func(a, b Key) int { return cmp.Compare(a.Namespace, b.Namespace) }) {
+		source := current[key]
+		if lost := slices.DeleteFunc(slices.Clone(c.Memory.copies[key].expected), source.hasExpected); len(lost) > 0 {
+			c.note(Finding{Kind: LostValue, Source: key, Keys: lost})
+		}
+	}
+}

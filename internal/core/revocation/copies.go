@@ -1,0 +1,121 @@
+package revocation
+
+import (
+	"slices"
+
+	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
+)
+
+// checkCopies checks each copy of the named source, by value or by time, and then its Pods.
+func (c *check) checkCopies(scan Scan) {
+	c.checkLostValues(scan.Sources)
+	for n := range scan.Sources {
+		source := &scan.Sources[n]
+		replaced := source.Rotation.State != sourcerecord.NotReplaced
+		if !replaced {
+			c.note(Finding{Kind: NotChanged, Source: source.Key})
+		}
+		var change Change
+		switch {
+		case c.goal.byTime():
+			c.checkByTime(source)
+		case c.checkByValue(source, &scan):
+			change = c.Memory.lastChange(source, &scan)
+		default:
+			replaced = false
+		}
+		for _, consumer := range source.Consumers {
+			c.checkPods(source, consumer, change)
+			c.Pods.add(consumer, change, replaced)
+		}
+		c.checkRollouts(source)
+	}
+	if scan.UnusedCopiesUnseen {
+		c.note(Finding{Kind: CopiesUnseen})
+	}
+	c.checkExists(scan.Sources)
+}
+
+// checkPods proves the Pods of a consumer that are newer than a change, and notes the worst of the others.
+func (c *check) checkPods(source *Source, consumer Consumer, change Change) {
+	var stale, notNewer, assumed []Pod
+	for _, pod := range consumer.Pods {
+		switch {
+		case pod.State.Stale():
+			stale = append(stale, pod)
+		case pod.scheduledBefore(change.By):
+			notNewer = append(notNewer, pod)
+		case pod.State == review.UpToDate:
+			c.proofs++
+		case pod.State == review.Assumed:
+			assumed = append(assumed, pod)
+		case !source.Record.Unread:
+			stale = append(stale, pod)
+		}
+	}
+	switch {
+	case len(stale) > 0:
+		c.note(consumer.finding(StalePods, source, slices.Concat(stale, notNewer), change))
+	case len(notNewer) > 0:
+		c.note(consumer.finding(PodsNotNewer, source, notNewer, change))
+	case len(assumed) > 0:
+		c.note(consumer.finding(PodsAssumed, source, assumed, change))
+	}
+}
+
+func (c Consumer) finding(kind Kind, source *Source, pods []Pod, change Change) Finding {
+	allTerminating := !slices.ContainsFunc(pods, func(pod Pod) bool { return !pod.Terminating })
+	finding := Finding{Kind: kind, Source: source.Key, Owner: c.Owner, Change: change, Automatic: c.Automatic || allTerminating}
+	for _, pod := range pods {
+		finding.Pods = append(finding.Pods, pod.UID)
+	}
+	return finding
+}
+
+// add counts the Pods of a consumer. While a copy still has the old value, every Pod that has read the copy has the old value too.
+func (p *PodCounts) add(consumer Consumer, change Change, replaced bool) {
+	for _, pod := range consumer.Pods {
+		if pod.Unaffected {
+			p.Unaffected++
+			continue
+		}
+		p.Checked++
+		hasUnchangedValue := !replaced && !pod.ScheduledAt.IsZero()
+		if pod.State != review.UpToDate || pod.scheduledBefore(change.By) || hasUnchangedValue {
+			p.Affected++
+		}
+	}
+}
+
+// checkRollouts notes the workloads that may still need the old value, although no Pod has it from this copy.
+func (c *check) checkRollouts(source *Source) {
+	unfinished := RestartNotAwaited
+	if c.goal.Strict {
+		unfinished = RestartUnfinished
+		for _, owner := range source.Switching {
+			c.note(Finding{Kind: OlderTemplate, Source: source.Key, Owner: owner})
+		}
+	}
+	for _, workload := range source.Unfinished {
+		c.note(Finding{Kind: unfinished, Source: source.Key, Owner: workload.Owner, Automatic: true})
+	}
+}
+
+// checkExists requires a copy, and one in each namespace that the user has listed.
+func (c *check) checkExists(copies []Source) {
+	var namespaces []string
+	for _, source := range copies {
+		if !source.Missing {
+			namespaces = append(namespaces, source.Key.Namespace)
+		}
+	}
+	lacksCopy := func(namespace string) bool { return !slices.Contains(namespaces, namespace) }
+	switch {
+	case len(namespaces) > 0 && !slices.ContainsFunc(c.goal.CopiesIn, lacksCopy):
+	case c.firstLook:
+		c.note(Finding{Kind: SourceNotFound})
+	case c.Pods.Checked > 0, !c.goal.Since.IsZero(), c.goal.Strict:
+		c.note(Finding{Kind: SourceGone})
+	}
+}

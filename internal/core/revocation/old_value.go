@@ -1,0 +1,105 @@
+package revocation
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kick-dev/kick/internal/core/review"
+)
+
+// checkOldValue requires that no place has the old value, and that no Pod can have read it.
+func (c *check) checkOldValue(search Scan) {
+	c.Memory.BeganAt = cmp.Or(c.Memory.BeganAt, search.StartedAt)
+	if search.Places > 0 {
+		c.Memory.Found = true
+		c.note(Finding{Kind: OldValueFound})
+	}
+	c.checkReaders(search.Pods)
+	c.Memory.searched = map[Key]string{}
+	for n := range search.Sources {
+		source := &search.Sources[n]
+		unrelated := c.goal.Unrelated.Match(source.Key.Source)
+		if keys := source.Values.TooLarge; len(keys) > 0 && !unrelated {
+			c.note(Finding{Kind: NotUnpacked, Source: source.Key, Keys: keys})
+		}
+		named := source.Key.Source == c.goal.Source
+		switch place, wasPlace := c.Memory.Places[source.Key]; {
+		case len(source.Values.WithOldValue) > 0:
+			c.Memory.firstSeen(source, &search)
+			c.Memory.Places[source.Key] = OldVersion{
+				Version: source.Version, Keys: source.Values.WithOldValue, LastWrite: source.Timestamps.LastWrite, LastSeen: search.StartedAt,
+			}
+		case wasPlace && place.Version == source.Version:
+			c.note(Finding{Kind: OtherOldValue, Source: source.Key})
+		case wasPlace:
+			c.checkFormerPlace(source, &search)
+		case named, unrelated, review.IsServiceAccountSource(source.Key.Source): // The named source has its own check.
+			for _, consumer := range source.Consumers {
+				c.proofs += len(consumer.Pods)
+			}
+		default:
+			c.Memory.searched[source.Key] = source.Version
+			c.checkOtherSource(source, &search)
+		}
+	}
+}
+
+// checkReaders requires that every Pod is gone that was seen reading the old value. That needs no timestamp.
+func (c *check) checkReaders(pods []ListedPod) {
+	for _, pod := range pods {
+		if pod.ReadsOldValue {
+			c.Memory.Readers = append(c.Memory.Readers, pod.UID)
+		}
+	}
+	slices.Sort(c.Memory.Readers)
+	c.Memory.Readers = slices.Compact(c.Memory.Readers)
+	for _, pod := range pods {
+		if c.Memory.isReader(pod.UID) {
+			c.note(Finding{Kind: ReaderRuns, Source: Key{Namespace: pod.Namespace}, Owner: pod.Owner, Automatic: pod.Terminating})
+		}
+	}
+}
+
+// checkFormerPlace requires that the Pods were scheduled after the old value left, because no search sees every reader.
+func (c *check) checkFormerPlace(source *Source, search *Scan) {
+	change := c.Memory.lastChange(source, search)
+	for _, consumer := range source.Consumers {
+		consumer.Pods = c.proveByFirstRead(source, consumer.Pods, search)
+		c.checkPods(source, consumer, change)
+	}
+}
+
+// checkOtherSource is for a source in which the old value was never seen. Nothing in the cluster tells what it held before its last change.
+func (c *check) checkOtherSource(source *Source, search *Scan) {
+	for _, consumer := range source.Consumers {
+		var older []Pod
+		for _, pod := range consumer.Pods {
+			if pod.State == review.UpToDate {
+				c.proofs++
+			} else if !c.Memory.isReader(pod.UID) { // A reader has to go in any case.
+				older = append(older, pod)
+			}
+		}
+		switch older = c.proveByFirstRead(source, older, search); {
+		case len(older) == 0:
+		case source.Record.Unread:
+			c.note(Finding{Kind: Unread, Source: source.Key})
+		default:
+			c.note(consumer.finding(Doubt, source, older, Change{Basis: ByFirstRead, By: c.Memory.firstSeen(source, search)}))
+		}
+	}
+}
+
+// proveByFirstRead proves the Pods that were scheduled after this version was first read, so that a restart ends every doubt about a
+// timestamp. It returns the other Pods.
+func (c *check) proveByFirstRead(source *Source, pods []Pod, search *Scan) (unproven []Pod) {
+	for _, pod := range pods {
+		fromKubeletCache := source.MayBeCached || pod.State == review.Deleted
+		if fromKubeletCache || pod.scheduledBefore(c.Memory.firstSeen(source, search)) {
+			unproven = append(unproven, pod)
+		} else {
+			c.proofs++
+		}
+	}
+	return unproven
+}

@@ -1,0 +1,76 @@
+package wait
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"github.com/kick-dev/kick/internal/core/credential"
+	"github.com/kick-dev/kick/internal/core/revocation"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/kubectl/statefile"
+)
+
+// Prepare is the first round of a wait for an old value, made before the rotation changes anything. It saves what it has seen in the state
+// file, and fails if the rotation should not begin. The report is nil if there was no search.
+func Prepare(ctx context.Context, s *session.Session, query scan.Query, options Options) (*scan.Report, error) {
+	w := newSourceWait(s, scan.Query{In: query.In}, options)
+	state, err := statefile.Load(options.StateFile)
+	wasFinished := err == nil && state.Finished
+	if wasFinished || errors.Is(err, fs.ErrNotExist) {
+		state, err = statefile.Begin(ctx, s.Cluster, options.StateFile, query.In)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := w.resume(ctx, state); err != nil {
+		return nil, err
+	}
+	r, err := w.checkAfterRead(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := w.save(false); err != nil {
+		return nil, err
+	}
+	obstacles := r.Obstacles()
+	r.search.Next = ""
+	switch {
+	case len(obstacles) == 0:
+		r.search.Next = "store the new value in each place that has the old one, and run kubectl kick wait with --state " + options.StateFile
+		return r.search, nil
+	case obstacles.Has(revocation.NotReadable, revocation.OtherOldValue):
+		return r.search, r.failure()
+	case obstacles.Has(revocation.NeverFound):
+		reasons := append([]string{shapeHints[options.OldValue.Shape()]}, r.sentences(obstacles)...)
+		if wasFinished {
+			reasons = append(reasons, options.StateFile+" is of a finished rotation: if this is its retry, go on with kubectl kick wait")
+		}
+		return r.search, listError("the value of --old-value-file was not found in "+r.search.In.Any(), reasons)
+	default:
+		w.sleepUntilRestartsCount(ctx, obstacles)
+		return r.search, listError("the wait would not succeed: fix the following, and run this command again", r.sentences(obstacles))
+	}
+}
+
+// checkAfterRead gives KICK some time to read the last writes, so that a new label causes no doubt.
+func (w *sourceWait) checkAfterRead(ctx context.Context) (*round, error) {
+	for left := scan.ReadTimeout; ; left -= session.PollInterval {
+		r, err := w.check(ctx)
+		if err != nil || left <= 0 || !r.Findings.Has(revocation.Unread) {
+			return r, err
+		}
+		left -= r.duration
+		if !w.options.sleep(ctx, session.PollInterval) {
+			return nil, errors.New(session.StopReason(ctx) + " waiting for KICK to read the last writes")
+		}
+	}
+}
+
+var shapeHints = map[credential.Shape]string{
+	credential.Plain:      "check the namespaces, and that the file has the value that is in use now",
+	credential.Base64:     "the file looks like base64, as kubectl get prints it: decode it with base64 -d",
+	credential.Quoted:     "the file looks like a quoted string: save the value without the quotes, for example with jq -r",
+	credential.Assignment: "the file looks like key=value: save only the value",
+}

@@ -1,0 +1,193 @@
+package wait
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/revocation"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
+)
+
+// expectHint is the way out of every doubt about which value a source has.
+const expectHint = "To check the value itself, add --expect KEY=FILE."
+
+// round is one decision with the scans that it rests on. Its methods put the decision into words, and decide nothing.
+type round struct {
+	revocation.Decision
+	goal revocation.Goal
+	// query is that of copies. A report is nil if the goal does not need it.
+	query          scan.Query
+	search, copies *scan.Report
+	withState      bool
+	duration       time.Duration
+}
+
+// subjectOf names what a wait is for.
+func subjectOf(goal revocation.Goal) string {
+	if goal.Source.Name == "" {
+		return "the old value to be gone"
+	}
+	return goal.Source.DisplayName()
+}
+
+// report is what -o json shows of the scans.
+func (r *round) report() *scan.Report {
+	report := *cmp.Or(r.copies, r.search)
+	if r.search != nil {
+		report.OldValue = r.search.OldValue
+		report.NotUnpacked = r.search.NotUnpacked
+	}
+	return &report
+}
+
+func (r *round) caveats() []string {
+	return r.sentences(slices.Concat(r.Findings.With(revocation.ValueCaveat), r.Findings.With(revocation.PodCaveat)))
+}
+
+// progress says what the wait is for, starting with what needs an action by the user.
+func (r *round) progress() []string {
+	var manual, automatic revocation.Findings
+	var overrideHints []string
+	for _, finding := range r.withoutRepeatedReaders() {
+		if finding.Automatic {
+			automatic = append(automatic, finding)
+		} else {
+			manual = append(manual, finding)
+		}
+		if finding.Kind == revocation.StalePods {
+			overrideHints = append(overrideHints, r.sourceOf(finding).Consumer(finding.Owner).Restart.EmergencyAdvice)
+		}
+	}
+	var lines []string
+	if r.Pods.Affected > 0 {
+		lines = append(lines, fmt.Sprintf("%s: %d of %s may have an old value",
+			r.goal.Source.DisplayName(), r.Pods.Affected, textutil.Plural(r.Pods.Checked, "Pod", "Pods")))
+	}
+	awaited := r.sentences(slices.Concat(manual, automatic, r.Findings.With(revocation.WaitsForRead)))
+	return slices.Concat(lines, scan.TruncateList(slices.Concat(r.placeLines(), r.unchangedLines(), awaited)), distinct(overrideHints))
+}
+
+// withoutRepeatedReaders returns the findings that the wait is for, with one for each owner that still runs a reader of the old value.
+func (r *round) withoutRepeatedReaders() revocation.Findings {
+	type ownerFinding struct {
+		kind             revocation.Kind
+		namespace, owner string
+	}
+	found := map[ownerFinding]bool{}
+	for _, f := range r.Findings {
+		found[ownerFinding{f.Kind, f.Source.Namespace, f.Owner}] = true
+	}
+	restartIsEarly := r.Findings.Has(revocation.OldValueFound)
+	return slices.DeleteFunc(r.Findings.With(revocation.Waits), func(f revocation.Finding) bool {
+		also := func(kind revocation.Kind) bool { return found[ownerFinding{kind, f.Source.Namespace, f.Owner}] }
+		switch f.Kind {
+		case revocation.ReaderRuns:
+			return restartIsEarly || also(revocation.StalePods) || also(revocation.OlderTemplate)
+		case revocation.PodsNotNewer:
+			return also(revocation.ReaderRuns)
+		default:
+			return false
+		}
+	})
+}
+
+// failure is the error of a wait that has ended without success.
+func (r *round) failure() error {
+	failed := failure{result: resultOf(r.Result), reasons: r.sentences(r.Findings.With(revocation.Fails))}
+	switch {
+	case r.search != nil && len(r.search.ForbiddenReads) > 0:
+		failed.heading = "cannot search for the old value in " + r.search.In.String()
+		failed.reasons = r.search.ForbiddenReads
+	case r.Findings.Has(revocation.NotReadable):
+		failed.heading = "cannot check which Pods have an old value of " + r.goal.Source.DisplayName() + " in " + r.copies.In.String()
+		failed.reasons = r.copies.ForbiddenReads
+	case len(failed.reasons) == 0:
+		failed.reasons = r.caveats()
+		failed.heading = "some Pods may have an old value"
+		if r.copies != nil {
+			failed.heading += " of " + r.goal.Source.DisplayName()
+		}
+		if len(r.Findings.With(revocation.ValueCaveat)) > 0 {
+			failed.heading += ". " + expectHint
+		}
+	}
+	return failed
+}
+
+// summary is the result of a successful wait, with the evidence for it.
+func (r *round) summary() []string {
+	lines := slices.Concat(scan.TruncateList(r.copyLines()), r.report().Notes, scan.TruncateList(r.caveats()))
+	switch {
+	case len(r.Findings.With(revocation.ValueCaveat)) > 0:
+		lines = append(lines, expectHint)
+	case r.copies != nil && r.goal.Since.IsZero() && len(r.goal.Expected) == 0:
+		lines = append(lines, "If the value is synced from elsewhere, add --expect KEY=FILE: until the sync, the Pods look up to date.")
+	}
+	if r.search != nil {
+		lines = append(lines, r.searchLines()...)
+	}
+	if r.copies != nil {
+		lines = append(lines, r.goal.Source.DisplayName()+": "+r.podsLine())
+	}
+	return lines
+}
+
+func (r *round) searchLines() (lines []string) {
+	var patterns []string
+	for _, pattern := range r.goal.Unrelated {
+		patterns = append(patterns, pattern.String())
+	}
+	if len(patterns) > 0 {
+		lines = append(lines, "declared unrelated, so their earlier contents do not count: "+strings.Join(patterns, ", "))
+	}
+	if !r.Memory.Found {
+		lines = append(lines, "This command never saw the old value, so it cannot tell whether the file is right. "+
+			"Next time, run kubectl kick scan with --state before the change.")
+	}
+	if r.Findings.Has(revocation.NotUnpacked) {
+		return append(lines, "the old value was not found, but the search is incomplete; --strict makes this an error")
+	}
+	return append(lines, "no Secret, ConfigMap or Pod spec in "+r.search.In.Any()+" has the old value")
+}
+
+// copyLines say what is known of each copy of the named source.
+func (r *round) copyLines() (lines []string) {
+	if r.copies == nil {
+		return nil
+	}
+	for _, source := range r.copies.Sources {
+		line := nameOf(source.Facts.Key) + ": " + source.Age(r.copies.Now)
+		sawChange := !source.ChangedAt.IsZero() && !r.goal.Since.IsZero()
+		switch rotation := source.Facts.Rotation; {
+		case len(r.goal.Expected) > 0:
+			line += ", and has the expected value in " + selection.KeyList(r.goal.Expected)
+		case sawChange && rotation.Compared && len(rotation.Keys) > 0:
+			line += ", in " + selection.KeyList(rotation.Keys)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func (r *round) podsLine() string {
+	in := r.copies.In.Any()
+	checked := " (" + textutil.Plural(r.Pods.Checked, "Pod", "Pods") + " checked)"
+	switch {
+	case len(r.Findings.With(revocation.PodCaveat)) > 0:
+		return "nothing is left to wait for, but some Pods could not be verified; --strict makes this an error"
+	case len(r.Findings.With(revocation.ValueCaveat)) > 0 && r.Pods.Checked > 0:
+		return "no Pod in " + in + " is older than the last write" + checked + ", but the value could not be verified; " +
+			"--strict makes this an error"
+	case r.Pods.Checked == 0 && r.Pods.Unaffected > 0:
+		return "nothing to wait for: no running Pod in " + in + " reads these keys"
+	case r.Pods.Checked == 0:
+		return "nothing to wait for: no running Pod in " + in + " refers to it"
+	default:
+		return "no Pod in " + in + " has an old value" + checked
+	}
+}
