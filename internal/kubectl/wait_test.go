@@ -31,3 +31,23 @@ func TestWaitRejectsArgumentsWithoutWorkloads(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHelpOfWaitFitsOnAScreen(t *testing.T) {
+	if _, help, _ := runCommandLine(t, "wait --help"); len(strings.Fields(help)) >= 300 || !strings.Contains(help, "--state") {
+		t.Errorf("%d words: %s", len(strings.Fields(help)), help)
+	}
+}
+
+func TestTheFlagsOfASearchSayWhatToWrite(t *testing.T) {
+	for line, want := range map[string]string{
+		"wait secret/db --state rotation.json":   "add --old-value-file",
+		"wait deployment/web --unrelated cm/*":   "add --old-value-file",
+		"wait secret/db --state=":                "the path of one file",
+		"scan --unrelated settings":              "configmap/NAME",
+		"scan --unrelated configmap/a,secret/ca": "repeat the flag",
+	} {
+		if code, _, stderr := runCommandLine(t, line); code != 1 || !strings.Contains(stderr, want) {
+			t.Errorf("%s: exit code %d with %s", line, code, stderr)
+		}
+	}
+}
