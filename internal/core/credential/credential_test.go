@@ -101,6 +101,8 @@ var wrappings = map[string]func(string) string{
 	"JSON in a shell":       func(v string) string { return "DB='" + strings.ReplaceAll(inJSON(v), "'", `'\''`) + "'" },
 	"with both %% and $$":   func(v string) string { return doubling("%", doubling("$", v)) },
 	"a URI in binary data":  func(v string) string { return "\x00\x9c" + inURI(v) + "\xff\x01" },
+	"base64 in a query":     func(v string) string { return doubling("%", inJSON("?a=1&token="+url.QueryEscape(inBase64(v)))) },
+	"a manifest in gzip":    func(v string) string { return inBase64(inGzip(inJSON(inConfig(inBase64(inURI(v)))))) },
 	"in gzip":               func(v string) string { return inGzip(inConfig(v)) },
 	"in a second gzip file": func(v string) string { return "\x00" + inGzip("first") + "\x00" + inGzip(inConfig(v)) },
 	"in gzip that is cut":   func(v string) string { return strings.TrimRight(inGzip(inConfig(v)), "\x00") },
@@ -193,9 +195,10 @@ func BenchmarkSearch(b *testing.B) {
 	_, _ = rand.NewChaCha8([32]byte{}).Read(random) // It never fails.
 	search := mustSearch(b, "correct-horse")
 	for name, text := range map[string][]byte{
-		"binary": random,
-		"base64": []byte(inBase64(string(random))),
-		"YAML":   bytes.Repeat([]byte("- source_labels: [__meta_kubernetes_namespace]\n  regex: \"(.+)\\\\d%20&amp;\"\n"), 1<<14),
+		"binary":   random,
+		"base64":   []byte(inBase64(string(random))),
+		"minified": bytes.Repeat([]byte(`{"expr":"rate(http_requests_total{a=\"$$1\"})","unit":"%%","url":"?q=%20&amp;","b":""},`), 1<<13),
+		"YAML":     bytes.Repeat([]byte("- source_labels: [__meta_kubernetes_namespace]\n  regex: \"(.+)\\\\d%20&amp;\"\n"), 1<<14),
 	} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(text)))

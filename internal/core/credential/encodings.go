@@ -8,6 +8,7 @@ import (
 	"html"
 	"io"
 	"iter"
+	"slices"
 	"strconv"
 )
 
@@ -18,15 +19,36 @@ type escape struct {
 	decode func([]byte) []byte
 }
 
-var escapes = []escape{
+// generalEscapes can write any character. Python's configparser, Symfony and systemd double the % of a percent-encoded one.
+var generalEscapes = []escape{
+	replacement("%%", "%"),
 	{[]byte("%"), decodePercent},
 	{[]byte(`\`), decodeBackslashes},
 	{[]byte("&"), func(text []byte) []byte { return []byte(html.UnescapeString(string(text))) }},
-	replacement("%%", "%"),   // Python's configparser, Symfony, systemd
-	replacement("$$", "$"),   // Kubernetes, Compose, make
-	replacement("''", "'"),   // YAML, SQL
-	replacement(`""`, `"`),   // CSV, ADO.NET
-	replacement(`'\''`, "'"), // shells
+}
+
+// escapesOf returns the escapes that can change a value.
+func escapesOf(value []byte) []escape {
+	escapes := slices.Clone(generalEscapes)
+	for _, special := range []struct{ written, meant string }{
+		{"$$", "$"},   // Kubernetes, Compose, make
+		{"''", "'"},   // YAML, SQL
+		{`""`, `"`},   // CSV, ADO.NET
+		{`'\''`, "'"}, // shells
+	} {
+		if bytes.Contains(value, []byte(special.meant)) {
+			escapes = append(escapes, replacement(special.written, special.meant))
+		}
+	}
+	return escapes
+}
+
+// undo returns a shorter text if the text uses the escape.
+func (e escape) undo(text []byte) []byte {
+	if !bytes.Contains(text, e.mark) {
+		return text
+	}
+	return e.decode(text)
 }
 
 func replacement(written, meant string) escape {

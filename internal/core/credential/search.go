@@ -16,8 +16,10 @@ const (
 
 	// maxUnpackedTotal limits all gzip files of one text together, because files inside files multiply.
 	maxUnpackedTotal = 4 * MaxUnpackedSize
-	// maxLayers is how many encodings may enclose a value: a URL with %%40 in JSON in gzip in base64 has five.
-	maxLayers = 5
+	// maxLayers is how many encodings may enclose a value, with its escapes as one: a Secret's manifest in gzip in base64 can have four.
+	maxLayers = 4
+	// maxEscapes is how often a value may be escaped: a URL with %%40 in JSON is escaped three times.
+	maxEscapes = 3
 	// minGzipSize is the size of gzip's header and trailer.
 	minGzipSize = 18
 	// largeText is the size from which remembering a text is cheaper than searching it again.
@@ -45,6 +47,7 @@ type Search struct {
 	minSize int
 	// alphabet has the bytes that can be part of the value when it is escaped or in base64.
 	alphabet [256]bool
+	escapes  []escape
 	shape    Shape
 }
 
@@ -55,7 +58,7 @@ func NewSearch(value Value) (*Search, error) {
 		return nil, fmt.Errorf("a value of fewer than %d bytes is too short to search for", MinLength)
 	}
 	raw := bytes.TrimSpace(value) // A binary value may only look like it has a byte order mark.
-	s := &Search{multiline: bytes.Contains(text, []byte("\n")), shape: shapeOf(text)}
+	s := &Search{multiline: bytes.Contains(text, []byte("\n")), escapes: escapesOf(text), shape: shapeOf(text)}
 	for char := '!'; char <= '~'; char++ {
 		s.alphabet[char] = true
 	}
@@ -96,6 +99,23 @@ func (s *Search) writtenOutIn(text []byte) bool {
 	return slices.ContainsFunc(s.forms, func(form []byte) bool { return bytes.Contains(text, form) })
 }
 
+// escapedIn tries the escapes in every order, because undoing one too many destroys a value that has its mark.
+func (s *Search) escapedIn(text []byte, depth int) bool {
+	if depth == 0 {
+		return false
+	}
+	for _, escape := range s.escapes {
+		decoded := escape.undo(text)
+		if len(decoded) == len(text) {
+			continue
+		}
+		if s.writtenOutIn(decoded) || s.escapedIn(decoded, depth-1) {
+			return true
+		}
+	}
+	return false
+}
+
 // candidates returns the parts of a text that could be the value, escaped or in base64. Binary data has almost none.
 func (s *Search) candidates(text []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
@@ -124,7 +144,7 @@ func (s *Search) candidates(text []byte) iter.Seq[[]byte] {
 // finder is the state of one call of Find.
 type finder struct {
 	search *Search
-	// searched has the number of layers to which each large text was searched. Different orders of decoding lead to the same text.
+	// searched has the number of layers to which each large text was searched. Base64 among escapes is decoded more than once.
 	searched  map[[sha256.Size]byte]int
 	unpacked  int
 	truncated bool
@@ -147,25 +167,27 @@ func (f *finder) find(text []byte, layers int) bool {
 		return true
 	}
 	for candidate := range f.search.candidates(text) {
-		if f.findDecoded(candidate, layers-1) {
+		if f.search.escapedIn(candidate, maxEscapes) || f.findInBase64(candidate, layers-1) {
 			return true
 		}
 	}
 	return false
 }
 
-func (f *finder) findDecoded(text []byte, layers int) bool {
-	for decoded := range base64Decodings(text, f.search.minSize*4/3) {
-		if f.find(decoded, layers) {
-			return true
+// findInBase64 also undoes the escapes around base64. It can undo all kinds at once, because no base64 character begins an escape.
+func (f *finder) findInBase64(text []byte, layers int) bool {
+	for range maxEscapes {
+		for decoded := range base64Decodings(text, f.search.minSize*4/3) {
+			if f.find(decoded, layers) {
+				return true
+			}
 		}
-	}
-	for _, escape := range escapes {
-		if !bytes.Contains(text, escape.mark) {
-			continue
+		size := len(text)
+		for _, escape := range generalEscapes {
+			text = escape.undo(text)
 		}
-		if decoded := escape.decode(text); len(decoded) < len(text) && f.find(decoded, layers) {
-			return true
+		if len(text) == size {
+			break
 		}
 	}
 	return false
