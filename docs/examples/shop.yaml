@@ -7,7 +7,7 @@ metadata: {name: shop}
 apiVersion: v1
 kind: Secret
 metadata: {name: db, namespace: shop}
-stringData: {password: first}
+stringData: {password: first-password}
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -4,38 +4,33 @@ package node
 
 import (
 	"context"
+	"encoding/base64"
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/manual"
 	"github.com/kick-dev/kick/test/node/internal/truth"
 )
-
-// shellBlock is a block of shell commands in a page.
-var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
 // printed returns the block of a page that has some text.
 func printed(page, text string) string {
 	GinkgoHelper()
 	content, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
 	Expect(err).NotTo(HaveOccurred())
-	for _, block := range shellBlock.FindAllStringSubmatch(string(content), -1) {
-		if strings.Contains(block[1], text) {
-			return block[1]
-		}
-	}
-	Fail(fmt.Sprintf("%s has no block with %q", page, text))
-	return ""
+	script, err := manual.Script(string(content), text)
+	Expect(err).NotTo(HaveOccurred(), page)
+	return script
 }
 
 // pipelineFixture is two namespaces with a copy of the Secret db, and a folder with the scripts that the manual leaves to its reader.
@@ -79,6 +74,7 @@ func newPipelineFixture(ctx SpecContext) *pipelineFixture {
 done`)
 	Expect(os.WriteFile(filepath.Join(c.folder, "old.txt"), []byte(oldPassword), 0o600)).To(Succeed())
 	c.script("revoke-old-password.sh", "touch revoked")
+	DeferCleanup(func() { GinkgoWriter.Print(c.output()) })
 	nextSecond()
 	return c
 }
@@ -147,6 +143,11 @@ func (f *pipelineFixture) expectRevocationAfterManualRestart(rotation <-chan err
 		Expect(f.revocation()).NotTo(BeAnExistingFile())
 		Expect(f.ends(f.start("kubectl rollout restart deployment/web -n "+f.scenarios[i].namespace, newPassword))).To(Succeed(), f.output)
 	}
+	f.expectRevocation(rotation)
+}
+
+func (f *pipelineFixture) expectRevocation(rotation <-chan error) {
+	GinkgoHelper()
 	Expect(f.ends(rotation)).To(Succeed(), f.output)
 	Expect(f.inUse()).NotTo(ContainElement(oldPassword))
 	Expect(f.revocation()).To(BeAnExistingFile())
@@ -154,12 +155,11 @@ func (f *pipelineFixture) expectRevocationAfterManualRestart(rotation <-chan err
 
 var _ = Describe("The pipeline of the manual", func() {
 	pipeline := func() string { return printed("rotation.md", "revoke-old-password.sh") }
+	leakPipeline := func() string { return printed("leak.md", "revoke-old-password.sh") }
 
 	It("revokes the old password after a good rotation", func(ctx SpecContext) {
 		c := newPipelineFixture(ctx)
-		Expect(c.ends(c.start(pipeline(), newPassword))).To(Succeed(), c.output)
-		Expect(c.inUse()).NotTo(ContainElement(oldPassword))
-		Expect(c.revocation()).To(BeAnExistingFile())
+		c.expectRevocation(c.start(pipeline(), newPassword))
 	})
 
 	It("revokes it when a copy without a policy has been restarted too", func(ctx SpecContext) {
@@ -207,25 +207,74 @@ var _ = Describe("The pipeline of the manual", func() {
 		Expect(c.revocation()).NotTo(BeAnExistingFile())
 	})
 
-	It("revokes a leaked password during a freeze, after the command that the manual has for a leak", func(ctx SpecContext) {
+	It("changes nothing if the old password is still in base64", func(ctx SpecContext) {
+		c := newPipelineFixture(ctx)
+		encoded := base64.StdEncoding.AppendEncode(nil, []byte(oldPassword))
+		Expect(os.WriteFile(filepath.Join(c.folder, "old.txt"), encoded, 0o600)).To(Succeed())
+		Expect(c.ends(c.start(pipeline(), newPassword))).NotTo(Succeed(), c.output)
+		Expect(c.output()).To(And(ContainSubstring("base64"), Not(ContainSubstring("secret/db patched"))))
+		Expect(c.revocation()).NotTo(BeAnExistingFile())
+	})
+
+	It("revokes the password of a Secret with a generated name when that Secret is pruned", func(ctx SpecContext) {
+		const generated = "db-7h2k9fm4bt"
+		c := newPipelineFixture(ctx)
+		c.script("store-new-password.sh", `set -e
+for namespace in `+c.scenarios[0].namespace+` `+c.scenarios[1].namespace+`; do
+  kubectl create secret generic `+generated+` -n "$namespace" --from-file password=new.txt --from-file uri=new.txt
+  kubectl patch deployment web -n "$namespace" -p '{"spec":{"template":{"spec":{"containers":[{"name":"app","env":[
+    {"name":"`+truth.ValueVariable+`","valueFrom":{"secretKeyRef":{"name":"`+generated+`"}}}]}]}}}}'
+done`)
+		rotation := c.start(strings.ReplaceAll(pipeline(), "secret/db", "secret/"+generated), newPassword)
+		for i, s := range c.scenarios {
+			s.awaitReads(c.webs[i], oldPassword, newPassword)
+			Expect(c.revocation()).NotTo(BeAnExistingFile())
+			s.remove(secret(""))
+		}
+		c.expectRevocation(rotation)
+	})
+
+	It("waits during a freeze, and names the override", func(ctx SpecContext) {
+		c := newPipelineFixture(ctx)
+		frozen := c.scenarios[0]
+		frozen.closeWindow()
+		rotation := c.start(pipeline(), newPassword)
+		frozen.awaitRequest(c.webs[0], haveReason(v1alpha1.ReasonNeverOpens))
+		c.prints(" --override")
+		Expect(c.inUse()).To(ContainElement(oldPassword))
+		Expect(c.revocation()).NotTo(BeAnExistingFile())
+		frozen.openWindow()
+		c.expectRevocation(rotation)
+	})
+
+	It("revokes a leaked password during a freeze", func(ctx SpecContext) {
 		c := newPipelineFixture(ctx)
 		for _, s := range c.scenarios {
 			s.closeWindow()
 		}
-		rotation := c.start(pipeline(), newPassword)
-		for i, s := range c.scenarios {
-			s.awaitRequest(c.webs[i], haveReason(v1alpha1.ReasonNeverOpens))
-		}
-		c.prints(" --override")
-		Expect(c.inUse()).To(ConsistOf(oldPassword, oldPassword))
-		Expect(c.revocation()).NotTo(BeAnExistingFile())
-
-		Expect(c.ends(c.start(printed("leak.md", "kick restart"), newPassword))).To(Succeed(), c.output)
-		Expect(c.ends(rotation)).To(Succeed(), c.output)
-		Expect(c.inUse()).NotTo(ContainElement(oldPassword))
-		Expect(c.revocation()).To(BeAnExistingFile())
+		Expect(c.ends(c.start(printed("leak.md", "scan -A"), oldPassword))).To(Succeed(), c.output)
+		Expect(c.output()).To(And(ContainSubstring(c.scenarios[0].namespace), ContainSubstring(c.scenarios[1].namespace)))
+		c.expectRevocation(c.start(leakPipeline(), newPassword))
 		for i, s := range c.scenarios {
 			s.awaitOneRestart(c.webs[i], oldPassword, newPassword)
+		}
+	})
+
+	It("stops after a leak at a Pod that KICK does not restart, and repeats no restart in the retry", func(ctx SpecContext) {
+		c := newPipelineFixture(ctx)
+		first := c.scenarios[0]
+		template := first.template("debug", []podOption{readsKey("password")})
+		debug := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "debug", Labels: template.Labels}, Spec: template.Spec}
+		first.create(debug)
+		first.awaitRunning(oldPassword, debug)
+		Expect(c.ends(c.start(leakPipeline(), newPassword))).NotTo(Succeed(), c.output)
+		Expect(c.output()).To(MatchRegexp(`may keep the old value:\n.*pod/debug`))
+		Expect(c.revocation()).NotTo(BeAnExistingFile())
+
+		first.remove(debug)
+		c.expectRevocation(c.start(leakPipeline(), newPassword))
+		for i, s := range c.scenarios {
+			Expect(s.revisions(c.webs[i])).To(Equal(2))
 		}
 	})
 })

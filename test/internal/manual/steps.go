@@ -2,6 +2,8 @@
 package manual
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 )
 
@@ -34,6 +36,22 @@ func Steps(page string) []Step {
 		}
 	}
 	return steps
+}
+
+var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
+
+// Script returns the only fenced shell block of a page that has some text.
+func Script(page, text string) (string, error) {
+	var scripts []string
+	for _, block := range shellBlock.FindAllStringSubmatch(page, -1) {
+		if strings.Contains(block[1], text) {
+			scripts = append(scripts, block[1])
+		}
+	}
+	if len(scripts) != 1 {
+		return "", fmt.Errorf("%d shell blocks have %q, want one", len(scripts), text)
+	}
+	return scripts[0], nil
 }
 
 func commandStep(block []string) Step {
