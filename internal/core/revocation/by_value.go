@@ -31,6 +31,7 @@ func (c *check) checkByValue(source *Source, scan *Scan) bool {
 	if complete {
 		c.proofs++
 	} else {
+		delete(c.Memory.Versions, source.Key)
 		remembered.unexpected = OldVersion{Version: source.Version, LastWrite: source.Timestamps.LastWrite, LastSeen: scan.StartedAt}
 	}
 	c.Memory.copies[source.Key] = remembered

@@ -88,7 +88,7 @@ func Decide(goal Goal, memory Memory, snapshot Snapshot) Decision {
 	}
 	c.firstLook = !memory.started && !memory.Found
 	if goal.OldValue {
-		c.checkOldValue(snapshot.Search)
+		c.checkOldValue(snapshot.Search, snapshot.Copies.affectedPods())
 		for n := range c.Findings {
 			c.Findings[n].InSearch = true
 		}

@@ -113,6 +113,7 @@ func TestAConfigMapMayGoBackUnlessTheUserNamesATime(t *testing.T) {
 
 func TestASourceThatHadTheOldValueCountsEvenIfDeclaredUnrelated(t *testing.T) {
 	restarted := all(seenAt(1010), scheduled(1001))
+	annotated := all(version("30"), func(l *look) { l.source.Timestamps.LastOfAny = at(1009) })
 	for _, unrelated := range []Patterns{nil, {{db}}} {
 		checkRows(t, Goal{OldValue: true, Strict: true, Unrelated: unrelated}, map[string]row{
 			"the value is there":         {[]edit{all(beforeChange, unused)}, Pending, []Kind{OldValueFound}},
@@ -122,6 +123,8 @@ func TestASourceThatHadTheOldValueCountsEvenIfDeclaredUnrelated(t *testing.T) {
 			"a removed key":              {[]edit{beforeChange, noKey}, Pending, []Kind{PodsNotNewer}},
 			"a removed key on record":    {[]edit{beforeChange, all(noKey, recorded)}, Verified, nil},
 			"a removed key, a restart":   {[]edit{beforeChange, noKey, all(noKey, restarted)}, Verified, nil},
+			"the same, with a heartbeat": {[]edit{beforeChange, noKey, all(noKey, restarted, annotated)}, Verified, nil},
+			"the same, after a return":   {[]edit{beforeChange, noKey, beforeChange, all(noKey, restarted, annotated)}, Pending, []Kind{PodsNotNewer}},
 			"a deletion":                 {[]edit{beforeChange, missing}, Pending, []Kind{PodsNotNewer}},
 			"a deletion, a restart":      {[]edit{beforeChange, missing, all(missing, restarted, state(review.Assumed))}, Verified, nil},
 			"a Pod from a kubelet cache": {[]edit{beforeChange, missing, all(missing, restarted, state(review.Deleted))}, Pending, []Kind{StalePods}},
@@ -146,8 +149,13 @@ func TestASourceInWhichTheOldValueWasNeverSeen(t *testing.T) {
 	})
 	goal := Goal{OldValue: true, Strict: true, Unrelated: Patterns{{db}}}
 	checkRows(t, goal, map[string]row{"unrelated": {[]edit{all(tooLarge, state(review.Old))}, Verified, nil}})
+	goal.Unrelated[0].glob.Name = "*"
+	checkRows(t, goal, map[string]row{"too large, under a wildcard": {[]edit{tooLarge}, CannotVerify, []Kind{NotUnpacked}}})
 	goal.Source = db
-	checkRows(t, goal, map[string]row{"unrelated, but named": {[]edit{all(recorded, state(review.Old))}, Pending, []Kind{StalePods}}})
+	checkRows(t, goal, map[string]row{
+		"unrelated, but named":    {[]edit{all(recorded, state(review.Old))}, Pending, []Kind{StalePods}},
+		"a key that is not named": {[]edit{all(recorded, state(review.Old), func(l *look) { l.pod.Unaffected = true })}, Pending, []Kind{Doubt, StalePods}},
+	})
 }
 
 func TestTheSourcesHaveToBeRightBeforeThePodsAreListed(t *testing.T) {

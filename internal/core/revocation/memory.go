@@ -23,7 +23,7 @@ type Memory struct {
 	Places map[Key]OldVersion `json:"places"`
 	// Readers are the Pods that were seen reading the old value, in order.
 	Readers []types.UID `json:"readers"`
-	// Versions holds the latest version of the places, the copies, and the sources that were in doubt.
+	// Versions holds the latest version without an old value, of the places, the copies, and the sources that were in doubt.
 	Versions map[Key]SeenVersion `json:"versions"`
 
 	// started is true after this command's first snapshot. clean is true if its last snapshot had no source with an old value.
@@ -46,6 +46,8 @@ type OldVersion struct {
 type SeenVersion struct {
 	Version   string    `json:"version"`
 	FirstSeen time.Time `json:"firstSeen"`
+	// lastSeen and lastWrite are those of this command's last read, zero for none.
+	lastSeen, lastWrite time.Time
 }
 
 // copyMemory is what one command remembers of a copy of the named source. A retry may expect other values, so it starts without.
@@ -96,12 +98,21 @@ func (m Memory) AwaitedCopies() map[Key]string { return m.awaited.versions }
 // after them.
 func (m Memory) AwaitedInSearch() map[Key]string { return m.searched }
 
-// firstSeen notes the version of a source, and returns a time by which the source had that version.
+// firstSeen notes a version without an old value, and returns a time by which the source had its content. Any other version begins anew,
+// because the old value may have been back in between, unless a field manager that owns no content accounts for the write.
 func (m Memory) firstSeen(source *Source, scan *Scan) time.Time {
-	if seen, known := m.Versions[source.Key]; !known || seen.Version != source.Version {
-		m.Versions[source.Key] = SeenVersion{Version: source.Version, FirstSeen: scan.EndedBy}
+	seen, known := m.Versions[source.Key]
+	stamps := source.Timestamps
+	metadataWritten := stamps.LastOfAny.After(stamps.LastWrite) && stamps.LastOfAny.Add(clockTolerance).After(seen.lastSeen)
+	heartbeat := metadataWritten && stamps.LastWrite.Equal(seen.lastWrite)
+	if sameContent := seen.Version == source.Version || heartbeat; !known || !sameContent {
+		seen.FirstSeen = scan.EndedBy
 	}
-	return m.Versions[source.Key].FirstSeen
+	seen.Version = source.Version
+	seen.lastSeen = scan.StartedAt
+	seen.lastWrite = stamps.LastWrite
+	m.Versions[source.Key] = seen
+	return seen.FirstSeen
 }
 
 func (m Memory) isReader(pod types.UID) bool {

@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/kick-dev/kick/internal/core/review"
 )
 
-// checkOldValue requires that no place has the old value, and that no Pod can have read it.
-func (c *check) checkOldValue(search Scan) {
+// checkOldValue requires that no place has the old value, and that no Pod can have read it. For the named source, the Pods in
+// ofCopies are left to checkCopies.
+func (c *check) checkOldValue(search Scan, ofCopies sets.Set[types.UID]) {
 	c.Memory.BeganAt = cmp.Or(c.Memory.BeganAt, search.StartedAt)
 	if search.Places > 0 {
 		c.Memory.Found = true
@@ -18,28 +22,29 @@ func (c *check) checkOldValue(search Scan) {
 	c.Memory.searched = map[Key]string{}
 	for n := range search.Sources {
 		source := &search.Sources[n]
-		unrelated := c.goal.Unrelated.Match(source.Key.Source)
-		if keys := source.Values.TooLarge; len(keys) > 0 && !unrelated {
+		// A wildcard speaks only of earlier contents, so it does not excuse what could not be searched.
+		if keys := source.Values.TooLarge; len(keys) > 0 && !c.goal.Unrelated.Name(source.Key.Source) {
 			c.note(Finding{Kind: NotUnpacked, Source: source.Key, Keys: keys})
 		}
-		named := source.Key.Source == c.goal.Source
 		switch place, wasPlace := c.Memory.Places[source.Key]; {
 		case len(source.Values.WithOldValue) > 0:
-			c.Memory.firstSeen(source, &search)
+			delete(c.Memory.Versions, source.Key)
 			c.Memory.Places[source.Key] = OldVersion{
-				Version: source.Version, Keys: source.Values.WithOldValue, LastWrite: source.Timestamps.LastWrite, LastSeen: search.StartedAt,
+				Version: source.Version, Keys: source.Values.WithOldValue,
+				LastWrite: source.Timestamps.LastWrite, LastSeen: search.StartedAt,
 			}
 		case wasPlace && place.Version == source.Version:
 			c.note(Finding{Kind: OtherOldValue, Source: source.Key})
 		case wasPlace:
 			c.checkFormerPlace(source, &search)
-		case named, unrelated, review.IsServiceAccountSource(source.Key.Source): // The named source has its own check.
+		case source.Key.Source == c.goal.Source:
+			c.checkOtherSource(source, &search, ofCopies)
+		case c.goal.Unrelated.Match(source.Key.Source), review.IsServiceAccountSource(source.Key.Source):
 			for _, consumer := range source.Consumers {
 				c.proofs += len(consumer.Pods)
 			}
 		default:
-			c.Memory.searched[source.Key] = source.Version
-			c.checkOtherSource(source, &search)
+			c.checkOtherSource(source, &search, nil)
 		}
 	}
 }
@@ -70,11 +75,12 @@ func (c *check) checkFormerPlace(source *Source, search *Scan) {
 }
 
 // checkOtherSource is for a source in which the old value was never seen. Nothing in the cluster tells what it held before its last change.
-func (c *check) checkOtherSource(source *Source, search *Scan) {
+func (c *check) checkOtherSource(source *Source, search *Scan, checkedElsewhere sets.Set[types.UID]) {
+	c.Memory.searched[source.Key] = source.Version
 	for _, consumer := range source.Consumers {
 		var older []Pod
 		for _, pod := range consumer.Pods {
-			if pod.State == review.UpToDate {
+			if pod.State == review.UpToDate || checkedElsewhere.Has(pod.UID) {
 				c.proofs++
 			} else if !c.Memory.isReader(pod.UID) { // A reader has to go in any case.
 				older = append(older, pod)

@@ -51,6 +51,9 @@ func (p Patterns) Match(source sourceref.Source) bool {
 	})
 }
 
+// Name reports whether a pattern is exactly the name of the source.
+func (p Patterns) Name(source sourceref.Source) bool { return slices.Contains(p, Pattern{source}) }
+
 // Union returns the patterns of both lists, each once.
 func (p Patterns) Union(more Patterns) Patterns {
 	all := slices.Concat(p, more)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/review"
@@ -140,6 +141,21 @@ func (s Snapshot) covers(goal Goal) bool {
 
 func (s Snapshot) misspelt() []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Search.Misspelt, s.Copies.Misspelt))))
+}
+
+// affectedPods returns the Pods that read a rotated key of a source.
+func (s Scan) affectedPods() sets.Set[types.UID] {
+	pods := sets.New[types.UID]()
+	for _, source := range s.Sources {
+		for _, consumer := range source.Consumers {
+			for _, pod := range consumer.Pods {
+				if !pod.Unaffected {
+					pods.Insert(pod.UID)
+				}
+			}
+		}
+	}
+	return pods
 }
 
 // proofsNeeded counts the copies, and the uses of a source by a Pod.

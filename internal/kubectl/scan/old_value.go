@@ -167,7 +167,7 @@ func (i *inventory) addPlace(key source.Key, name string) {
 // unrelated reports whether the user has ruled out the earlier contents of a source, and no search has found the old value there.
 func (i *inventory) unrelated(key source.Key) bool {
 	isPlace := len(i.contents[key].WithOldValue) > 0 || slices.Contains(i.query.FormerPlaces, key)
-	return i.query.Unrelated.Match(key.Source) && !isPlace && key.Source != i.query.Source
+	return i.query.Unrelated.Match(key.Source) && !isPlace && key.Source != cmp.Or(i.query.Source, i.query.Related)
 }
 
 // reportSearch adds the results of the search, and the sources that they concern.
@@ -180,7 +180,7 @@ func (c *checker) reportSearch(report *Report) {
 			concerned = append(concerned, key)
 		}
 		for _, name := range found.TooLarge {
-			if !c.query.Unrelated.Match(key.Source) {
+			if !c.query.Unrelated.Name(key.Source) {
 				report.NotUnpacked = append(report.NotUnpacked, placeIn(key, name))
 			}
 		}

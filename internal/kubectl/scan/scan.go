@@ -46,8 +46,9 @@ type Query struct {
 	OldValue *credential.Search
 	// FormerPlaces are the sources in which an earlier search has found that value. The report lists them even if no Pod uses them.
 	FormerPlaces []source.Key
-	// Unrelated sources are searched too. Unless the value is or was in one, the report leaves out its consumers.
+	// Unrelated sources are searched too. Unless the value is or was in one, or it is Related, the report leaves out its consumers.
 	Unrelated revocation.Patterns
+	Related   sourceref.Source
 	// Awaited are the versions that KICK has to have read. For any other source, that is the current version.
 	Awaited Versions
 	// ReadDeadline is when RunAfterRead stops waiting at the latest, zero for its usual time.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
@@ -60,10 +61,13 @@ func uidOf(ctx context.Context, cluster *connection.Cluster, name string) (types
 // Namespaces returns the namespaces of the file, and fails if they are not those of this cluster. A deleted namespace has no Pods, so it
 // is left out as long as another one identifies the cluster.
 func (f *File) Namespaces(ctx context.Context, cluster *connection.Cluster) (connection.Namespaces, error) {
-	const advice = "check your kubectl context, or begin a new rotation with another file"
+	const advice = "check your kubectl context, or use another file; if the value has changed already, wait without --state"
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(f.Scope.UIDs)) {
 		switch uid, err := uidOf(ctx, cluster, name); {
+		case apierrors.IsForbidden(err): // The user's permissions are deleted with the namespace.
+			return connection.Namespaces{},
+				fmt.Errorf("%w. If the namespace was deleted, remove it from scope.namespaces in %s", err, f.path)
 		case client.IgnoreNotFound(err) != nil:
 			return connection.Namespaces{}, err
 		case err != nil:

@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/statefile"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // Prepare is the first round of a wait for an old value, made before the rotation changes anything. It saves what it has seen in the state
@@ -38,14 +39,19 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	r.search.Next = ""
 	switch {
 	case len(obstacles) == 0:
-		r.search.Next = "store the new value in each place that has the old one, and run kubectl kick wait with --state " + options.StateFile
+		r.search.Next = "store the new value wherever the old one is, and run kubectl kick wait with --state " + options.StateFile
+		if !r.Findings.Has(revocation.OldValueFound) {
+			s.PrintErrLine("Warning: the old value was not found, so this counts as a retry of the rotation that began at %s. "+
+				"For a new rotation, use a new --state.", text.UTC(w.memory.BeganAt))
+		}
 		return r.search, nil
 	case obstacles.Has(revocation.NotReadable, revocation.OtherOldValue):
 		return r.search, r.failure()
 	case obstacles.Has(revocation.NeverFound):
 		reasons := append([]string{shapeHints[options.OldValue.Shape()]}, r.sentences(obstacles)...)
 		if wasFinished {
-			reasons = append(reasons, options.StateFile+" is of a finished rotation: if this is its retry, go on with kubectl kick wait")
+			reasons = append(reasons, options.StateFile+" is of a finished rotation: only if the files are still those of that rotation, "+
+				"go on with kubectl kick wait")
 		}
 		return r.search, listError("the value of --old-value-file was not found in "+r.search.In.Any(), reasons)
 	default:

@@ -94,11 +94,7 @@ func (r *round) sentence(f revocation.Finding) string {
 	case revocation.KeyMissing:
 		return name + " does not have " + selection.KeyList(f.Keys)
 	case revocation.Unread:
-		line := name + " cannot be verified yet, because " + r.sourceOf(f).UnreadReason
-		if f.InSearch {
-			line += unrelatedHint(f)
-		}
-		return line
+		return name + " cannot be verified yet, because " + r.sourceOf(f).UnreadReason + r.unrelatedHint(f)
 	case revocation.WentBack:
 		return wentBack + ", because it is in use again. " + expectHint
 	case revocation.WentBackEarlier:
@@ -106,13 +102,16 @@ func (r *round) sentence(f revocation.Finding) string {
 	case revocation.TimestampsDistrusted:
 		return name + " may have changed later than its timestamps show: " + r.distrust(f)
 	case revocation.NotUnpacked:
-		return keys + " " + scan.TooLarge + unrelatedHint(f)
+		return keys + " " + scan.TooLarge + ". If the old value is not in there, add --unrelated " + f.Source.DisplayName()
 	default:
 		return ""
 	}
 }
 
-func unrelatedHint(f revocation.Finding) string {
+func (r *round) unrelatedHint(f revocation.Finding) string {
+	if f.Source.Source == r.goal.Source {
+		return ""
+	}
 	return fmt.Sprintf(". If %s never had the old value, add --unrelated %[1]s", f.Source.DisplayName())
 }
 
@@ -136,7 +135,7 @@ func (r *round) ownerSentence(f revocation.Finding) string {
 		}
 		return line + scan.CrashingSuffix(unfinished.Crashing)
 	case revocation.Doubt:
-		return r.doubt(f) + unrelatedHint(f)
+		return r.doubt(f) + r.unrelatedHint(f)
 	default:
 		line := r.sourceOf(f).Consumer(f.Owner).Message()
 		if f.Source.Source != r.goal.Source {
@@ -226,7 +225,7 @@ func (r *round) sourceOf(f revocation.Finding) *scan.Source {
 // placeLines say where the old value is.
 func (r *round) placeLines() (lines []string) {
 	for _, place := range r.report().OldValue {
-		lines = append(lines, place.Message()+": replace the value there, or delete the object")
+		lines = append(lines, place.Message()+": replace the value there, or delete the object once nothing uses it")
 	}
 	return lines
 }

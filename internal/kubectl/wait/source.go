@@ -53,7 +53,7 @@ func newSourceWait(s *session.Session, query scan.Query, options Options) *sourc
 			In: query.In, Source: query.Source, BeforeRevocation: true, Expected: options.Expected,
 			Rotation: sourcerecord.Rotation{Keys: options.Keys, Since: since, WaitStartedAt: options.StartedAt},
 		},
-		searchQuery: scan.Query{In: query.In, OldValue: options.OldValue},
+		searchQuery: scan.Query{In: query.In, OldValue: options.OldValue, Related: query.Source},
 	}
 }
 
@@ -122,7 +122,8 @@ func (w *sourceWait) check(ctx context.Context) (r *round, err error) {
 		}
 	}
 	r.duration = w.Now().Sub(startedAt)
-	r.Decision = revocation.Decide(w.goal, w.memory, revocation.Snapshot{Search: r.search.ForRevocation(), Copies: r.copies.ForRevocation()})
+	snapshot := revocation.Snapshot{Search: r.search.ForRevocation(), Copies: r.copies.ForRevocation()}
+	r.Decision = revocation.Decide(w.goal, w.memory, snapshot)
 	r.markRejectedPods()
 	w.memory = r.Memory
 	if !r.Findings.Has(revocation.NotReadable) {
