@@ -117,6 +117,7 @@ func TestASourceThatHadTheOldValueCountsEvenIfDeclaredUnrelated(t *testing.T) {
 	for _, unrelated := range []Patterns{nil, {{db}}} {
 		checkRows(t, Goal{OldValue: true, Strict: true, Unrelated: unrelated}, map[string]row{
 			"the value is there":         {[]edit{all(beforeChange, unused)}, Pending, []Kind{OldValueFound}},
+			"a crashing new Pod":         {[]edit{beforeChange, unfinished}, Pending, []Kind{RestartUnfinished}},
 			"a good rotation":            {[]edit{beforeChange, asIs}, Verified, nil},
 			"a reader that looks new":    {[]edit{beforeChange, all(recorded, scheduled(50))}, Pending, []Kind{ReaderRuns}},
 			"a Pod that no search saw":   {[]edit{beforeChange, all(scheduled(150), state(review.Old))}, Pending, []Kind{StalePods}},

@@ -54,7 +54,7 @@ type Source struct {
 	Timestamps  Timestamps
 	Record      Record
 	Consumers   []Consumer
-	// Rotation, Unfinished and Switching are set for the copies of the named source.
+	// Rotation, Unfinished and Switching are set for the copies of the named source. Former places have Unfinished too.
 	Rotation   Rotation
 	Unfinished []Unfinished
 	// Switching are the workloads whose template uses the source, or the rotated keys, while one of their Pods does not.

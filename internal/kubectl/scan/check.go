@@ -150,7 +150,7 @@ func (c *checker) checkOwner(o *owner) {
 			consumer.OnlyWritten = u.onlyWritten()
 			consumer.Target = c.targetOf(&u, consumer.Pods)
 			consumer.Restart = c.restartOf(&u, &consumer)
-		} else if u.named {
+		} else if u.named || u.history.byValue {
 			u.history.noteUnfinished(o, &reviewed, consumer.Crashing())
 		}
 		h := u.history

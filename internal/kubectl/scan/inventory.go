@@ -148,7 +148,7 @@ func (i *inventory) read(ctx context.Context) error {
 	case i.query.BeforeRevocation:
 		err = i.readLastWrite(ctx)
 	}
-	if err == nil && i.pods == 0 {
+	if err == nil && i.pods == 0 && i.query.In.Selector == nil {
 		return i.CheckNamespace(ctx, i.namespace)
 	}
 	return err

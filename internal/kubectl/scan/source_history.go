@@ -129,7 +129,7 @@ func (h *sourceHistory) relyOnValues(immutable bool) {
 	if immutable && !h.recorded() {
 		h.Facts.MayBeCached = true
 		h.assumedReason = "the " + string(h.Kind) + " is immutable, and only KICK can tell whether it has replaced one of the same name, " +
-			"which a kubelet may still serve"
+			"which a kubelet may still serve; if the name is new, wait with only --old-value-file and --state"
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/kick-dev/kick/internal/core/revocation"
 )
@@ -60,7 +61,8 @@ func Load(path string) (*File, error) {
 	}
 	decoder := json.NewDecoder(bytes.NewReader(content))
 	decoder.DisallowUnknownFields()
-	if !ours || f.Version != version || decoder.Decode(f) != nil || !f.Intact() || !f.Scope.intact() {
+	decoded := ours && f.Version == version && decoder.Decode(f) == nil
+	if !decoded || !f.Intact() || !f.Scope.intact() || slices.Contains(f.Unrelated, revocation.Pattern{}) {
 		return nil, fmt.Errorf("--state %s is damaged, or is not a state file: restore the file that kubectl kick scan wrote, "+
 			"or begin a new rotation with a path that does not exist yet", path)
 	}

@@ -41,13 +41,23 @@ func Begin(ctx context.Context, cluster *connection.Cluster, path string, in con
 	if err != nil {
 		return nil, err
 	}
+	return &File{header: header{kind, version}, Scope: scope, path: path}, scope.Add(ctx, cluster, names)
+}
+
+// Add adds the namespaces that the scope does not have yet, such as those that have got the labels of its selector.
+func (s Scope) Add(ctx context.Context, cluster *connection.Cluster, names []string) error {
 	for _, name := range names {
 		name = cmp.Or(name, metav1.NamespaceSystem)
-		if scope.UIDs[name], err = uidOf(ctx, cluster, name); err != nil {
-			return nil, err
+		if _, known := s.UIDs[name]; known {
+			continue
 		}
+		uid, err := uidOf(ctx, cluster, name)
+		if err != nil {
+			return err
+		}
+		s.UIDs[name] = uid
 	}
-	return &File{header: header{kind, version}, Scope: scope, path: path}, nil
+	return nil
 }
 
 func uidOf(ctx context.Context, cluster *connection.Cluster, name string) (types.UID, error) {

@@ -63,7 +63,7 @@ func (w *sourceWait) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := w.resume(ctx, state); err != nil {
+		if err := w.resume(ctx, state); err != nil && ctx.Err() == nil {
 			return err
 		}
 	}
@@ -112,6 +112,12 @@ func (w *sourceWait) check(ctx context.Context) (r *round, err error) {
 			query.FormerPlaces = append(query.FormerPlaces, source.Key(key))
 		}
 		if r.search, err = scan.Run(ctx, w.Cluster, query); err != nil {
+			return nil, err
+		}
+	}
+	if w.state != nil && w.searchQuery.In.Selector != nil {
+		w.searchQuery.In.SelectedEarlier = r.search.Namespaces
+		if err := w.state.Scope.Add(ctx, w.Cluster, r.search.Namespaces); err != nil {
 			return nil, err
 		}
 	}
