@@ -231,7 +231,7 @@ func (o *owner) otherRestart() Restart {
 // nextStep prefers a step that the user has to take to waiting for KICK.
 func (r *Report) nextStep() (step string) {
 	if len(r.OldValue) > 0 {
-		return "replace the old value in each of these places, and then run kubectl kick wait with --old-value-file"
+		return "before you replace the old value, run this scan with --state FILE, and afterwards kubectl kick wait with the same file"
 	}
 	for _, source := range r.Sources {
 		for _, consumer := range source.Consumers {

@@ -41,6 +41,7 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	case len(obstacles) == 0:
 		r.search.Next = "store the new value wherever the old one is, and run kubectl kick wait with --state " + options.StateFile
 		if !r.Findings.Has(revocation.OldValueFound) {
+			r.search.Next = "run kubectl kick wait with --state " + options.StateFile
 			s.PrintErrLine("Warning: the old value was not found, so this counts as a retry of the rotation that began at %s. "+
 				"For a new rotation, use a new --state.", text.UTC(w.memory.BeganAt))
 		}

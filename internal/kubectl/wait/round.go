@@ -59,7 +59,8 @@ func (r *round) progress() []string {
 		} else {
 			manual = append(manual, finding)
 		}
-		if finding.Kind == revocation.StalePods {
+		alsoAmongCopies := finding.InSearch && finding.Source.Source == r.goal.Source
+		if finding.Kind == revocation.StalePods && !alsoAmongCopies {
 			overrideHints = append(overrideHints, r.sourceOf(finding).Consumer(finding.Owner).Restart.EmergencyAdvice)
 		}
 	}
