@@ -226,6 +226,7 @@ for namespace in `+c.scenarios[0].namespace+` `+c.scenarios[1].namespace+`; do
     {"name":"`+truth.ValueVariable+`","valueFrom":{"secretKeyRef":{"name":"`+generated+`"}}}]}]}}}}'
 done`)
 		rotation := c.start(strings.ReplaceAll(pipeline(), "secret/db", "secret/"+generated), newPassword)
+		c.prints("secret/db in namespace " + c.scenarios[0].namespace + " has the old value")
 		for i, s := range c.scenarios {
 			s.awaitReads(c.webs[i], oldPassword, newPassword)
 			Expect(c.revocation()).NotTo(BeAnExistingFile())
