@@ -28,13 +28,14 @@
 //	loop           the work queue of one controller
 //	client         the manager's API calls, before each of which the manager may stall or crash
 //	network        calls that fail or lose their answer, and watches that break
-//	plugin_client  the reads of the kubectl plugin
+//	plugin_client  the reads of the kubectl plugin, and webhook its question to the real webhook
 //
 // The tests:
 //
 //	trace      writes the trace for the judge, and journal the story that a failure prints
 //	promises   the random histories, with a clean and a hostile profile
 //	generator  draws those histories; generator_features lists what only some of them have
+//	rotation   a rotation with its mishaps, and rotation_commands the commands that its user runs
 //	scenario   the helpers of all other files, whose tests have a fixed sequence of events
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.

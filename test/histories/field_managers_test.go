@@ -11,6 +11,9 @@ import (
 // firstManager creates each source, and labeler writes only metadata.
 const firstManager, labeler = "editor", "labeler"
 
+// appliers use server-side apply, and take over the fields of kubectl.
+var appliers = []string{"kustomize-controller", "flux-operator"}
+
 // fieldManagers is what the API server records about the writers of a source.
 type fieldManagers struct {
 	ownerOf map[string]string
@@ -33,6 +36,17 @@ func (f fieldManagers) noteWrite(manager string, before, after map[string]string
 	}
 	owners := slices.AppendSeq([]string{firstManager, labeler}, maps.Values(f.ownerOf))
 	maps.DeleteFunc(f.wroteAt, func(manager string, _ time.Time) bool { return !slices.Contains(owners, manager) })
+}
+
+// takeOver merges the entry of one manager into that of an applier, which keeps the timestamp of its last own write.
+func (f fieldManagers) takeOver(from, applier string, appliedAt time.Time) {
+	for key, owner := range f.ownerOf {
+		if owner == from {
+			f.ownerOf[key] = applier
+		}
+	}
+	delete(f.wroteAt, from)
+	f.wroteAt[applier] = appliedAt
 }
 
 // written returns the latest timestamp of the managers that own content.
@@ -65,8 +79,12 @@ func (f fieldManagers) entries(isBinary func(key string) bool) (entries []metav1
 			owned["f:metadata"] = fieldSet{"f:annotations": {"f:seen": {}}}
 		}
 		maps.DeleteFunc(owned, func(_ string, fields fieldSet) bool { return len(fields) == 0 })
+		operation := metav1.ManagedFieldsOperationUpdate
+		if slices.Contains(appliers, manager) {
+			operation = metav1.ManagedFieldsOperationApply
+		}
 		entries = append(entries, metav1.ManagedFieldsEntry{
-			Manager: manager, Operation: metav1.ManagedFieldsOperationUpdate, Time: new(inSeconds(f.wroteAt[manager])),
+			Manager: manager, Operation: operation, Time: new(inSeconds(f.wroteAt[manager])),
 			FieldsV1: metav1.NewFieldsV1(string(encode(owned))),
 		})
 	}

@@ -29,17 +29,10 @@ func (g *generator) end() {
 	}
 	for _, w := range c.sortedWorkloads() {
 		w.updateSpec(func(s *workloadSpec) {
-			s.paused = false
 			s.partition = 0
 			s.replicas = max(1, s.replicas)
-			s.id.imageMissing = false
 		})
-		for _, p := range w.live() {
-			if !w.parallel && p.revision.id.imageMissing { // Its controller never replaces such a Pod.
-				w.deletePod(p)
-				w.resync()
-			}
-		}
+		w.unblock()
 	}
 	if c.chart != nil {
 		c.chart.upgrade(upgrade{values: c.chart.currentValues()})
@@ -55,6 +48,20 @@ func (g *generator) end() {
 	c.advance(time.Hour)
 	g.trace.End = judge.End{At: c.now, All: g.trace.all()}
 	g.trace.End.WritesAtRest = g.writesAtRest(c.managers[0])
+}
+
+// unblock takes back what users have done to keep a rollout from completing.
+func (w *workload) unblock() {
+	w.updateSpec(func(s *workloadSpec) {
+		s.paused = false
+		s.id.imageMissing = false
+	})
+	for _, p := range w.live() {
+		if !w.parallel && p.revision.id.imageMissing { // Its controller never replaces such a Pod.
+			w.deletePod(p)
+			w.resync()
+		}
+	}
 }
 
 // leaveOneManager leaves one healthy manager. It takes longer than any Job, any command of Helm and any failure of Flux.

@@ -1,20 +1,12 @@
 package histories
 
 import (
-	"context"
-	"fmt"
 	"maps"
-	"strings"
 	"time"
 
 	"pgregory.net/rapid"
 
-	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/sourceref"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
-	"github.com/kick-dev/kick/internal/kubectl/scan"
-	"github.com/kick-dev/kick/internal/kubectl/wait"
-	"github.com/kick-dev/kick/test/histories/judge"
 )
 
 // This file has what users and their tools do to sources.
@@ -89,42 +81,6 @@ func (g *generator) annotateSource(t *rapid.T) func() {
 	return func() {
 		if g.c.sources[name] != nil { // Helm may be replacing a hook.
 			g.c.annotate(name, byOwner)
-		}
-	}
-}
-
-// revoke runs a strict wait for the value that the key a of a Secret has now. The cluster goes on between the checks, and during them.
-func (g *generator) revoke(t *rapid.T) func() {
-	in := g.workload(t).key.namespace()
-	name := copyIn(in, db)
-	form := oneOf(t, "form", "by value", "by time", "plain")
-	return func() {
-		g.c.advance(2 * time.Second)
-		value := g.newContent("a")["a"]
-		options := map[string]wait.Options{
-			"by value": {Expected: scan.Expected{"a": credential.Value(value)}},
-			"by time":  {Strict: true, Since: g.c.now, Keys: []string{"a"}},
-			"plain":    {Strict: true},
-		}[form]
-		g.writeCleanly(name, func(data map[string]string) { g.repair(data); data["a"] = value })
-		ctx, giveUp := context.WithCancel(quietCtx)
-		defer giveUp()
-		options.StartedAt = g.c.now
-		options.Sleep = func(context.Context, time.Duration) bool {
-			if g.c.advance(time.Second + g.c.now.Sub(options.StartedAt)/2); g.c.now.Sub(options.StartedAt) > 3*time.Minute {
-				giveUp()
-			}
-			return true
-		}
-		var out strings.Builder
-		session := g.c.pluginSession(&out)
-		session.Client = pluginClient{c: g.c, afterPodList: func() { g.c.advance(300 * time.Millisecond) }}
-		err := wait.ForSource(ctx, session, scan.Query{In: connection.SingleNamespace(in), Source: db}, options)
-		g.c.logf("the wait for %s ends: %s%v", name, out.String(), err)
-		g.trace.printed(fmt.Sprint(out.String(), err))
-		if err == nil {
-			g.trace.Revocations = append(g.trace.Revocations,
-				judge.Revocation{At: g.c.now, Source: name.String(), Key: "a", New: value, All: append(g.trace.all(), g.c.jobStates()...)})
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
 
 // action draws an event. The event runs at once, or between two writes of a manager.
@@ -35,6 +36,8 @@ type generator struct {
 	tenants bool
 	// valueCount numbers the values and images.
 	valueCount int
+	// waits counts the waits by their result.
+	waits map[wait.Result]int
 }
 
 var allKinds = append(slices.Clone(builtinKinds), v1alpha1.ArgoRollout)
@@ -42,7 +45,7 @@ var allKinds = append(slices.Clone(builtinKinds), v1alpha1.ArgoRollout)
 func newGenerator(t *rapid.T, hostile bool) *generator {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
 	g := &generator{
-		c: c, trace: c.trace, hostile: hostile, twoLeaders: oneIn(t, "two leaders", 5),
+		c: c, trace: c.trace, hostile: hostile, waits: map[wait.Result]int{}, twoLeaders: oneIn(t, "two leaders", 5),
 		latency: millis(t, "latency", 0, 1, 40, 900, 4000), outage: millis(t, "outage", 0, 0, 1500, 20000),
 		namespaces: []string{namespace, "team1"}[:oneOf(t, "namespaces", 1, 2)], kinds: oneOf(t, "kinds", builtinKinds, builtinKinds, allKinds),
 	}
@@ -142,12 +145,12 @@ func (g *generator) wait(t *rapid.T) func() {
 	return func() { g.c.advance(time.Duration(seconds) * time.Second) }
 }
 
-// newContent returns content that no source has had before.
+// newContent returns content that no source has had before. No value is a part of another.
 func (g *generator) newContent(keys ...string) map[string]string {
 	data := map[string]string{}
 	for _, key := range keys {
 		g.valueCount++
-		data[key] = fmt.Sprintf("%s-%d", contentMark, g.valueCount)
+		data[key] = fmt.Sprintf("%s-%05d", contentMark, g.valueCount)
 	}
 	return data
 }

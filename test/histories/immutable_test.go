@@ -34,7 +34,7 @@ func (p *pod) servedByKubelet(name sourceref.Source, current content) content {
 	c := p.w.c
 	for current.version > 0 && c.now.Sub(c.history[name][current.version].at) < c.kubeletLag {
 		if !p.scheduledAt.Before(c.history[name][current.version].at.Truncate(time.Second)) {
-			c.trace.hazard(name) // The Pod looks newer than a change that it does not get.
+			c.trace.kubeletHazard(name) // The Pod looks newer than a change that it does not get.
 		}
 		current.version--
 		current.data = c.history[name][current.version].data

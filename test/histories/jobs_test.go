@@ -32,7 +32,8 @@ func (p *jobPod) object() *corev1.Pod {
 	owner := metav1.OwnerReference{APIVersion: "batch/v1", Kind: "Job", Name: p.name, UID: types.UID(p.name), Controller: new(true)}
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: p.namespace, Name: p.name, CreationTimestamp: inSeconds(p.startedAt), OwnerReferences: []metav1.OwnerReference{owner},
+			Namespace: p.namespace, Name: p.name, UID: types.UID("pod-" + p.name), CreationTimestamp: inSeconds(p.startedAt),
+			OwnerReferences: []metav1.OwnerReference{owner},
 		},
 		Spec: corev1.PodSpec{NodeName: "node-0", RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{container}},
 		Status: corev1.PodStatus{
@@ -46,7 +47,8 @@ func (p *jobPod) object() *corev1.Pod {
 func (c *cluster) jobStates() (states []judge.Workload) {
 	for _, p := range c.jobs {
 		read := judge.Read{Use: useOf(p.read.use), Content: p.read.data}
-		states = append(states, judge.Workload{Name: p.name, Pods: []judge.Pod{{Name: p.name, Reads: []judge.Read{read}}}})
+		state := judge.Pod{Name: p.name, ScheduledAt: p.startedAt, Reads: []judge.Read{read}}
+		states = append(states, judge.Workload{Name: p.name, Pods: []judge.Pod{state}})
 	}
 	return states
 }

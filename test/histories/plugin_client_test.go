@@ -2,15 +2,20 @@ package histories
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,23 +29,38 @@ import (
 func (c *cluster) pluginSession(out io.Writer) *session.Session {
 	return &session.Session{
 		Cluster: &connection.Cluster{
-			Config: &rest.Config{}, Client: pluginClient{c: c}, Namespace: namespace, KickNamespace: kickNamespace,
+			Config: &rest.Config{Host: "model.invalid", Transport: noFurtherAPIs{}, QPS: -1},
+			Client: pluginClient{c: c}, Namespace: namespace, KickNamespace: kickNamespace,
 			Clock: servertime.New(virtualClock{now: func() time.Time { return c.now }}),
 		},
 		Console: session.Console{IOStreams: genericiooptions.IOStreams{Out: out, ErrOut: out}},
 	}
 }
 
+// noFurtherAPIs answers the plugin's discovery of Flux and Argo CD, so that no request leaves the process.
+type noFurtherAPIs struct{}
+
+func (noFurtherAPIs) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody}, nil
+}
+
+var errForbidden = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("the role edit does not allow that"))
+
 // pluginClient serves the reads of the plugin. Unlike the manager, the plugin reads metadata, and lists Pods without a selector. Any write
-// panics.
+// panics, except for the question to the webhook.
 type pluginClient struct {
 	client.WithWatch
 	c *cluster
+	// editor is true for a user with the role edit, who may read nothing in KICK's namespace.
+	editor bool
 	// afterPodList lets the cluster go on in the middle of a scan. It may be nil.
 	afterPodList func()
 }
 
 func (p pluginClient) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
+	if p.editor && key.Namespace == kickNamespace {
+		return errForbidden
+	}
 	if _, wantsMetadata := target.(*metav1.PartialObjectMetadata); !wantsMetadata {
 		return p.c.Get(ctx, key, target)
 	}
@@ -57,12 +77,18 @@ func (p pluginClient) List(ctx context.Context, list client.ObjectList, options 
 	kind := kindOf(list)
 	var items []runtime.Object
 	switch _, wantsMetadata := list.(*metav1.PartialObjectMetadataList); {
+	case p.editor && wanted.Namespace == kickNamespace:
+		return errForbidden
 	case kind == "Deployment" && wanted.Namespace == kickNamespace:
 		items = append(items, p.c.kickDeployment())
 	case wantsMetadata:
 		for _, object := range p.c.allIn(kind, wanted.Namespace) {
-			items = append(items, metadataOf(object))
+			if wanted.LabelSelector == nil || wanted.LabelSelector.Matches(labels.Set(object.GetLabels())) {
+				items = append(items, metadataOf(object))
+			}
 		}
+	case kind == "Secret", kind == "ConfigMap":
+		return p.c.objects.List(ctx, list, options...)
 	case kind == "Pod" && wanted.LabelSelector == nil:
 		for _, object := range p.c.allIn(kind, wanted.Namespace) {
 			items = append(items, object)

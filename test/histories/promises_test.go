@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
 
 // The judge checks each history after its end, from the trace alone. A clean history has no hazard, and so no excuse.
@@ -13,7 +15,8 @@ func TestPromisesInCleanHistories(t *testing.T) { checkPromises(t, false) }
 func TestPromisesInHostileHistories(t *testing.T) { checkPromises(t, true) }
 
 func checkPromises(t *testing.T, hostile bool) {
-	var histories, restarts, revocations, hazards int
+	var histories, restarts, hazards int
+	waits := map[wait.Result]int{}
 	excused := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		g := newGenerator(t, hostile)
@@ -25,7 +28,9 @@ func checkPromises(t *testing.T, hostile bool) {
 		g.c.askJudge()
 		histories++
 		restarts += len(g.trace.Patches)
-		revocations += len(g.trace.Revocations)
+		for result, n := range g.waits {
+			waits[result] += n
+		}
 		hazards += len(g.trace.Hazards)
 		g.trace.Hazards = nil
 		for _, broken := range g.trace.Broken() {
@@ -33,8 +38,9 @@ func checkPromises(t *testing.T, hostile bool) {
 			excused[promise]++
 		}
 	})
-	t.Logf("%d histories, %d restarts, %d revocations, %d hazards, which excuse: %v", histories, restarts, revocations, hazards, excused)
-	if tried := restarts > 0 && revocations > 0 && hostile == (hazards > 0); usesDefaults() && !tried {
+	t.Logf("%d histories, %d restarts, waits: %v", histories, restarts, waits)
+	t.Logf("%d hazards, which excuse: %v", hazards, excused)
+	if tried := restarts > 0 && waits[wait.Verified] > waits[wait.Interrupted] && hostile == (hazards > 0); usesDefaults() && !tried {
 		t.Error("the histories have not tried what they are for")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -21,6 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
@@ -72,6 +74,8 @@ type cluster struct {
 	// ttl is how long managers keep a request that has ended.
 	ttl      time.Duration
 	managers []*manager
+	// sourcesWebhook returns the handler that answers the plugin.
+	sourcesWebhook func() admission.Handler
 	journal
 	trace *tracer
 	// losesRestartAnswers is true if restarts arrive, and their answers do not.
@@ -91,6 +95,7 @@ func newCluster(t reporter, seed uint64) *cluster {
 		sourceVersions: map[string]sourceVersion{}, fieldManager: firstManager,
 	}
 	c.trace = newTracer(c)
+	c.sourcesWebhook = sync.OnceValue(c.setUpSourcesWebhook)
 	return c
 }
 

@@ -87,6 +87,18 @@ func (c *cluster) write(name sourceref.Source, data map[string]string) {
 	c.storeSource(name, current)
 }
 
+// writeAndSetBack patches a source with kubectl. An applier then applies the same content, and the timestamp of the patch is lost.
+func (c *cluster) writeAndSetBack(name sourceref.Source, data map[string]string, applier string) {
+	current := c.sources[name]
+	appliedAt := current.written()
+	c.fieldManager = "kubectl"
+	c.write(name, data)
+	current.takeOver(c.fieldManager, applier, appliedAt)
+	c.logf("%s sets the timestamp of %s back to %s", applier, name, appliedAt.Format(clockFormat))
+	c.storeSource(name, current)
+	c.trace.hazard(name)
+}
+
 // annotate writes only metadata. The writer may own content too.
 func (c *cluster) annotate(name sourceref.Source, byOwner bool) {
 	current := c.sources[name]

@@ -92,6 +92,12 @@ func (t *tracer) hazard(name sourceref.Source) {
 	t.Hazards = append(t.Hazards, judge.Hazard{At: t.c.now, Source: name.String()})
 }
 
+// kubeletHazard notes that a kubelet has served earlier content to a new Pod.
+func (t *tracer) kubeletHazard(name sourceref.Source) {
+	t.hazard(name)
+	t.Hazards[len(t.Hazards)-1].OfKubelet = true
+}
+
 func (t *tracer) act(w *workload, kind judge.ActKind) {
 	t.Acts = append(t.Acts, judge.Act{At: t.c.now, Workload: w.key.name, Kind: kind})
 }

@@ -28,28 +28,6 @@ func (t *Trace) trueSuccess() (broken []string) {
 	return broken
 }
 
-// trueRevocation: when a strict wait exits with 0, the source and every container have the new value. No lag excuses that.
-func (t *Trace) trueRevocation() (broken []string) {
-	for _, r := range t.Revocations {
-		if t.lastWrite(r.Source, r.At).Content[r.Key] != r.New {
-			broken = append(broken, fmt.Sprintf("True success: a wait exits with 0 at %s, and %s has another value", clock(r.At), r.Source))
-		}
-		revoked := func(read Read) bool {
-			readsKey := read.Key == "" || read.Key == r.Key
-			return read.Source == r.Source && readsKey && read.Content[r.Key] != r.New
-		}
-		for _, w := range r.All {
-			for _, pod := range w.Pods {
-				if slices.ContainsFunc(pod.Reads, revoked) && !t.excused(r.Source, span{r.At, r.At}) {
-					broken = append(broken, fmt.Sprintf("True success: a wait exits with 0 at %s, and Pod %s has another value of %s",
-						clock(r.At), pod.Name, r.Source))
-				}
-			}
-		}
-	}
-	return broken
-}
-
 // lacking names a Pod that has none of the contents which a source had in a period, and is empty if there is no such Pod. A source that
 // does not exist has nothing to deliver.
 func (t *Trace) lacking(w Workload, during span) string {

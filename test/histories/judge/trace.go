@@ -1,9 +1,10 @@
-// Package judge checks seven promises about the outcome of a history. It reads only the trace that the model has written, and imports
+// Package judge checks eight promises about the outcome of a history. It reads only the trace that the model has written, and imports
 // nothing of KICK. It predicts none of KICK's steps, and no message of KICK excuses anything.
 //
 //	Promise       File        In short
 //	No loss       content.go  At the end, every container has the current content.
-//	True success  content.go  A reported success and an exit code of 0 are true.
+//	True success  content.go  A reported success is true.
+//	True exit     exit.go     An exit code of 0 is true.
 //	Gate          gate.go     Every rule was open at each restart.
 //	Limits        limits.go   No more rollouts run than a limit allows.
 //	Canary        canary.go   A second workload gets content only after a Pod has stayed ready with it.
@@ -39,6 +40,7 @@ type Trace struct {
 	Patches     []Patch
 	Successes   []Success
 	Revocations []Revocation
+	Deliveries  []Delivery
 	Output      []string
 
 	// What the Pods have done.
@@ -102,6 +104,8 @@ type Act struct {
 type Hazard struct {
 	At     time.Time
 	Source string
+	// OfKubelet is true if the cache of a kubelet has lagged, which nothing in the cluster shows.
+	OfKubelet bool
 }
 
 // Workload is the true state of a workload at some moment.
@@ -152,13 +156,6 @@ type Success struct {
 	Workload
 }
 
-// Revocation follows a strict wait that has exited with 0. The user revokes every value of the key but New.
-type Revocation struct {
-	At               time.Time
-	Source, Key, New string
-	All              []Workload
-}
-
 // Serving is a period in which a Pod was ready. Until is zero while it lasts.
 type Serving struct {
 	From, Until time.Time
@@ -175,7 +172,7 @@ type End struct {
 
 // Broken describes each broken promise.
 func (t *Trace) Broken() []string {
-	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueRevocation(), t.gate(), t.limits(), t.canary(), t.economy(), t.quiet())
+	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueExit(), t.gate(), t.limits(), t.canary(), t.economy(), t.quiet())
 }
 
 // span is a period with both of its ends.
