@@ -11,8 +11,8 @@ import (
 // firstManager creates each source, and labeler writes only metadata.
 const firstManager, labeler = "editor", "labeler"
 
-// appliers use server-side apply, and take over the fields of kubectl.
-var appliers = []string{"kustomize-controller", "flux-operator"}
+// Appliers use server-side apply, and take over the fields of kubectl. The plugin knows that of only one of them.
+const knownApplier, unknownApplier = "kustomize-controller", "deployer"
 
 // fieldManagers is what the API server records about the writers of a source.
 type fieldManagers struct {
@@ -80,7 +80,7 @@ func (f fieldManagers) entries(isBinary func(key string) bool) (entries []metav1
 		}
 		maps.DeleteFunc(owned, func(_ string, fields fieldSet) bool { return len(fields) == 0 })
 		operation := metav1.ManagedFieldsOperationUpdate
-		if slices.Contains(appliers, manager) {
+		if manager == knownApplier || manager == unknownApplier {
 			operation = metav1.ManagedFieldsOperationApply
 		}
 		entries = append(entries, metav1.ManagedFieldsEntry{

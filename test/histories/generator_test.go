@@ -36,7 +36,9 @@ type generator struct {
 	tenants bool
 	// valueCount numbers the values and images.
 	valueCount int
-	// waits counts the waits by their result.
+	// oldValues are the values that rotations have set out to replace.
+	oldValues []string
+	// waits counts the rotations by the result of their last command.
 	waits map[wait.Result]int
 }
 

@@ -48,7 +48,7 @@ func (c *cluster) jobStates() (states []judge.Workload) {
 	for _, p := range c.jobs {
 		read := judge.Read{Use: useOf(p.read.use), Content: p.read.data}
 		state := judge.Pod{Name: p.name, ScheduledAt: p.startedAt, Reads: []judge.Read{read}}
-		states = append(states, judge.Workload{Name: p.name, Pods: []judge.Pod{state}})
+		states = append(states, judge.Workload{Name: p.name, Uses: []judge.Use{read.Use}, Pods: []judge.Pod{state}})
 	}
 	return states
 }

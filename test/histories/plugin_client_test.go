@@ -13,7 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
@@ -83,7 +82,7 @@ func (p pluginClient) List(ctx context.Context, list client.ObjectList, options 
 		items = append(items, p.c.kickDeployment())
 	case wantsMetadata:
 		for _, object := range p.c.allIn(kind, wanted.Namespace) {
-			if wanted.LabelSelector == nil || wanted.LabelSelector.Matches(labels.Set(object.GetLabels())) {
+			if selects(wanted, object) {
 				items = append(items, metadataOf(object))
 			}
 		}

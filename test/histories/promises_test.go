@@ -15,7 +15,7 @@ func TestPromisesInCleanHistories(t *testing.T) { checkPromises(t, false) }
 func TestPromisesInHostileHistories(t *testing.T) { checkPromises(t, true) }
 
 func checkPromises(t *testing.T, hostile bool) {
-	var histories, restarts, hazards int
+	var histories, restarts, due, hazards int
 	waits := map[wait.Result]int{}
 	excused := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -31,6 +31,7 @@ func checkPromises(t *testing.T, hostile bool) {
 		for result, n := range g.waits {
 			waits[result] += n
 		}
+		due += len(g.trace.DueAttempts())
 		hazards += len(g.trace.Hazards)
 		g.trace.Hazards = nil
 		for _, broken := range g.trace.Broken() {
@@ -38,9 +39,10 @@ func checkPromises(t *testing.T, hostile bool) {
 			excused[promise]++
 		}
 	})
-	t.Logf("%d histories, %d restarts, waits: %v", histories, restarts, waits)
+	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)
-	if tried := restarts > 0 && waits[wait.Verified] > waits[wait.Interrupted] && hostile == (hazards > 0); usesDefaults() && !tried {
+	waitsEnd := waits[wait.Verified] > waits[wait.Interrupted]
+	if tried := restarts > 0 && due > 0 && waitsEnd && hostile == (hazards > 0); usesDefaults() && !tried {
 		t.Error("the histories have not tried what they are for")
 	}
 }

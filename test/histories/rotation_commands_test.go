@@ -3,6 +3,7 @@ package histories
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,8 +18,8 @@ import (
 	"github.com/kick-dev/kick/test/histories/judge"
 )
 
-// waitForm stands for the arguments of a strict wait: a workload, secret/db, --expect, --changed-since and --old-value-file.
-type waitForm struct{ forWorkload, forSecret, byValue, byTime, searches bool }
+// waitForm stands for the arguments of a strict wait: a workload, secret/db, --expect, --changed-since, --old-value-file and --state.
+type waitForm struct{ forWorkload, forSecret, byValue, byTime, searches, withState bool }
 
 var waitForms = []waitForm{
 	{forWorkload: true},
@@ -27,6 +28,7 @@ var waitForms = []waitForm{
 	{forSecret: true, byValue: true},
 	{forSecret: true, byValue: true, searches: true},
 	{searches: true},
+	printedPipeline, printedPipeline,
 }
 
 // The user intervenes after patience, and gives up after waitTimeout.
@@ -90,47 +92,52 @@ func (r *rotation) options() wait.Options {
 		options.Keys = []string{passwordKey}
 	}
 	if r.form.searches {
-		options.OldValue = must(credential.NewSearch(credential.Value(r.oldValue)))
+		options.OldValue = must(credential.NewSearch(credential.Value(r.oldValueFile)))
 	}
+	options.StateFile = r.stateFile
 	return options
 }
 
 // awaitedSources returns the sources whose older Pods block the wait.
 func (r *rotation) awaitedSources() []sourceref.Source {
+	if r.form.withState {
+		return slices.DeleteFunc(r.copiesOf(allSources...), r.isUnrelated)
+	}
 	if r.form.searches || r.form.forWorkload {
 		return r.copiesOf(allSources...)
 	}
 	return r.copiesOf(db)
 }
 
-func (r *rotation) waitForWorkload(w *workload) {
+func (r *rotation) waitForWorkload(w *workload) wait.Result {
 	startedAt := r.c.now
 	result := r.run(waitTimeout, func(ctx context.Context, s *session.Session, options wait.Options) error {
 		return wait.ForWorkloads(ctx, s, []workloads.Key{w.key.queueKey()}, connection.SingleNamespace(w.key.namespace()), options)
 	})
-	r.g.waits[result]++
 	if t := r.c.trace; result == wait.Verified {
 		t.Deliveries = append(t.Deliveries, judge.Delivery{StartedAt: startedAt, At: r.c.now, Workload: t.stateOf(w)})
 	}
+	return result
 }
 
-func (r *rotation) waitForSource() {
+func (r *rotation) waitForSource(timeout time.Duration) wait.Result {
 	query := scan.Query{In: connection.Namespaces{Names: r.namespaces}}
 	if r.form.forSecret {
 		query.Source = db
 	}
-	result := r.run(waitTimeout, func(ctx context.Context, s *session.Session, options wait.Options) error {
+	result := r.run(timeout, func(ctx context.Context, s *session.Session, options wait.Options) error {
 		return wait.ForSource(ctx, s, query, options)
 	})
-	r.g.waits[result]++
 	if t := r.c.trace; result == wait.Verified {
-		t.Revocations = append(t.Revocations, judge.Revocation{Rotation: r.asked(), At: r.c.now, All: append(t.all(), r.c.jobStates()...)})
+		t.Revocations = append(t.Revocations, judge.Revocation{Rotation: r.asked(), At: r.c.now, All: t.allWithJobs()})
 	}
+	return result
 }
 
 // asked tells the judge what the wait is for.
 func (r *rotation) asked() judge.Rotation {
 	asked := judge.Rotation{StartedAt: r.storedAt, Key: passwordKey, New: r.newValue, Old: r.oldValue, ByValue: r.form.byValue}
+	asked.LookedBefore = r.form.withState
 	if r.form.forSecret {
 		asked.Copies = namesOf(r.copiesOf(db))
 	}

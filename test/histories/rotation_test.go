@@ -1,13 +1,14 @@
 package histories
 
 import (
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
 
 // passwordKey is the key of the Secret db that a rotation replaces.
@@ -36,8 +37,12 @@ type rotationPlan struct {
 	// secondPlace is a source that has the old value in a URI, zero for none. It keeps that value for secondPlaceLag after the Secret.
 	secondPlace    sourceref.Source
 	secondPlaceLag time.Duration
+	// removesKey is true if the second place then loses its key, instead of getting the new value.
+	removesKey bool
 	// waitAfter is the time between storing the value and starting the wait.
 	waitAfter time.Duration
+	// firstAttempts are the runs of a pipeline before its user looks into the cluster.
+	firstAttempts []attempt
 }
 
 // rotation is a user who replaces a password in some namespaces, and asks the plugin whether the old one can be revoked.
@@ -47,6 +52,8 @@ type rotation struct {
 	c                  *cluster
 	startManager       func()
 	oldValue, newValue string
+	// oldValueFile is the content of --old-value-file, and stateFile the path of --state.
+	oldValueFile, stateFile string
 	// storedAt is the time of the first write of the new value, and lastEventAt that of the last thing that is planned.
 	storedAt, lastEventAt time.Time
 }
@@ -58,14 +65,20 @@ func (g *generator) revoke(t *rapid.T) func() {
 	return func() {
 		g.c.logf("a rotation begins: %+v", r.rotationPlan)
 		r.chooseValues()
-		r.store()
-		if r.form.forWorkload {
-			r.waitForWorkload(w)
-		} else {
-			r.waitForSource()
-		}
+		g.waits[r.perform(w)]++
 		r.finishPlan()
 	}
+}
+
+func (r *rotation) perform(w *workload) wait.Result {
+	if r.form.withState {
+		return r.runPipeline()
+	}
+	r.store()
+	if r.form.forWorkload {
+		return r.waitForWorkload(w)
+	}
+	return r.waitForSource(waitTimeout)
 }
 
 func (g *generator) drawRotation(t *rapid.T, in string) rotationPlan {
@@ -88,6 +101,10 @@ func (g *generator) drawRotation(t *rapid.T, in string) rotationPlan {
 	if plan.form.searches && oneIn(t, "has a second place", 2) {
 		plan.secondPlace = copyIn(in, oneOf(t, "second place", mail, cfg))
 		plan.secondPlaceLag = millis(t, "second place lags", 0, 3000, 50000)
+		plan.removesKey = g.hostile && oneIn(t, "removes the key", 2)
+	}
+	if plan.form.withState {
+		plan.firstAttempts = drawAttempts(t)
 	}
 	return plan
 }
@@ -97,19 +114,26 @@ func (r *rotation) chooseValues() {
 	for _, name := range r.copiesOf(db) {
 		r.g.writeCleanly(name, r.g.repair)
 	}
-	r.oldValue = r.c.content(r.copiesOf(db)[0]).data[passwordKey]
+	r.g.writeCleanly(r.copiesOf(db)[0], func(data map[string]string) {
+		if slices.Contains(r.g.oldValues, data[passwordKey]) { // It may have been in a ConfigMap, which would not be unrelated.
+			maps.Copy(data, r.g.newContent(passwordKey))
+		}
+		r.oldValue = data[passwordKey]
+	})
+	r.g.oldValues = append(r.g.oldValues, r.oldValue)
+	r.oldValueFile = r.oldValue
 	r.newValue = r.g.newContent(passwordKey)[passwordKey]
 	if r.secondPlace.Name != "" {
 		r.g.writeCleanly(r.secondPlace, func(data map[string]string) { data[passwordKey] = uriWith(r.oldValue) })
 		r.c.advance(time.Minute)
 	}
-	r.c.advance(2 * time.Second)
 }
 
-func uriWith(password string) string { return "postgres://shop:" + strings.TrimSpace(password) + "@db" }
+func uriWith(password string) string { return "postgres://shop:" + password + "@db" }
 
 // store writes the new value. Some of the writes happen only while the wait runs.
 func (r *rotation) store() {
+	r.c.advance(2 * time.Second)
 	r.storedAt = r.c.now
 	if r.downtime > 0 {
 		for _, m := range slices.Clone(r.c.managers) {
@@ -123,9 +147,18 @@ func (r *rotation) store() {
 		r.set(name, r.newValue)
 	}
 	if r.secondPlace.Name != "" {
-		r.after(r.secondPlaceLag, func() { r.set(r.secondPlace, uriWith(r.newValue)) })
+		r.after(r.secondPlaceLag, r.updateSecondPlace)
 	}
 	r.c.advance(r.waitAfter)
+}
+
+func (r *rotation) updateSecondPlace() {
+	data := r.contentWith(r.secondPlace, uriWith(r.newValue))
+	if r.removesKey {
+		delete(data, passwordKey)
+		r.c.trace.hazard(r.secondPlace)
+	}
+	r.c.write(r.secondPlace, data)
 }
 
 func (r *rotation) storeWithMishap(name sourceref.Source) {
@@ -152,7 +185,11 @@ func (r *rotation) storeWithMishap(name sourceref.Source) {
 		r.after(r.mishapLasts, revertTo(r.oldValue))
 		r.after(2*r.mishapLasts, revertTo(r.newValue))
 	case setBack:
-		r.c.writeAndSetBack(name, r.contentWith(name, r.newValue), appliers[0])
+		applier := knownApplier
+		if r.form.withState { // A look before the change needs no list of writers.
+			applier = unknownApplier
+		}
+		r.c.writeAndSetBack(name, r.contentWith(name, r.newValue), applier)
 	}
 }
 

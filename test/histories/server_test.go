@@ -17,6 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	apifields "k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -154,12 +155,21 @@ func (s store) List(_ context.Context, list client.ObjectList, options ...client
 	var items []runtime.Object
 	for _, object := range s.all(kindOf(list)) {
 		inNamespace := wanted.Namespace == "" || wanted.Namespace == object.GetNamespace()
-		selected := wanted.LabelSelector == nil || wanted.LabelSelector.Matches(labels.Set(object.GetLabels()))
-		if inNamespace && selected {
+		if inNamespace && selects(wanted, object) {
 			items = append(items, object.DeepCopyObject())
 		}
 	}
 	return meta.SetList(list, items)
+}
+
+// selects applies the label selector of a list, and to Secrets also its field selector.
+func selects(wanted *client.ListOptions, object client.Object) bool {
+	if secret, is := object.(*corev1.Secret); is && wanted.FieldSelector != nil {
+		if !wanted.FieldSelector.Matches(apifields.Set{metav1.ObjectNameField: secret.Name, "type": string(secret.Type)}) {
+			return false
+		}
+	}
+	return wanted.LabelSelector == nil || wanted.LabelSelector.Matches(labels.Set(object.GetLabels()))
 }
 
 // workloadCache is a store of slimmed workloads as a workloads.Store.

@@ -147,8 +147,11 @@ func (t *tracer) all() (states []judge.Workload) {
 	return states
 }
 
+func (t *tracer) allWithJobs() []judge.Workload { return append(t.all(), t.c.jobStates()...) }
+
 func (t *tracer) stateOf(w *workload) judge.Workload {
 	state := judge.Workload{Name: w.key.name, RolledOutAt: latest(w.completedAt, w.replacedAt), Paused: w.spec.paused}
+	state.Unsettled = len(w.pods) != int(w.spec.replicas) || countReady(w.pods) < len(w.pods) || slices.ContainsFunc(w.pods, (*pod).outdated)
 	if w.spec.onDelete { // A restart replaces no Pod.
 		state.RolledOutAt = t.c.now
 	}

@@ -15,9 +15,10 @@ type Rotation struct {
 	Copies   []string
 	Key, New string
 	ByValue  bool
-	// The value Old has to be gone from each of Searched.
-	Searched []string
-	Old      string
+	// The value Old has to be gone from each of Searched. LookedBefore is true if a search began before the change.
+	Searched     []string
+	Old          string
+	LookedBefore bool
 }
 
 // Revocation follows a strict wait for a rotation that has exited with 0. All includes the Jobs.
@@ -78,10 +79,12 @@ func (t *Trace) unrotatedPod(r Revocation) string {
 	return ""
 }
 
-// excusesExit is stricter than excused. A wait that compares the values needs no history, so only a kubelet can deceive it.
+// excusesExit is stricter than excused. Only a kubelet can deceive a wait that has seen the values itself.
 func (t *Trace) excusesExit(r Revocation, read Read) bool {
 	compared := r.ByValue && r.lacksNew(read)
-	deceived := !compared || slices.ContainsFunc(t.Hazards, func(hazard Hazard) bool {
+	remembered := r.LookedBefore && r.hasOld(read)
+	needsHistory := !compared && !remembered
+	deceived := needsHistory || slices.ContainsFunc(t.Hazards, func(hazard Hazard) bool {
 		return hazard.OfKubelet && hazard.Source == read.Source && span{r.StartedAt, r.At}.has(hazard.At)
 	})
 	return deceived && t.excused(read.Source, span{r.At, r.At})

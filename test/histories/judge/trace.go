@@ -1,15 +1,16 @@
-// Package judge checks eight promises about the outcome of a history. It reads only the trace that the model has written, and imports
+// Package judge checks nine promises about the outcome of a history. It reads only the trace that the model has written, and imports
 // nothing of KICK. It predicts none of KICK's steps, and no message of KICK excuses anything.
 //
-//	Promise       File        In short
-//	No loss       content.go  At the end, every container has the current content.
-//	True success  content.go  A reported success is true.
-//	True exit     exit.go     An exit code of 0 is true.
-//	Gate          gate.go     Every rule was open at each restart.
-//	Limits        limits.go   No more rollouts run than a limit allows.
-//	Canary        canary.go   A second workload gets content only after a Pod has stayed ready with it.
-//	Economy       economy.go  Every restart has a cause of its own.
-//	Quiet         quiet.go    KICK writes nothing at rest, and never shows a value.
+//	Promise       File         In short
+//	No loss       content.go   At the end, every container has the current content.
+//	True success  content.go   A reported success is true.
+//	True exit     exit.go      An exit code of 0 is true.
+//	Due exit      pipeline.go  A good rotation gets its exit code of 0.
+//	Gate          gate.go      Every rule was open at each restart.
+//	Limits        limits.go    No more rollouts run than a limit allows.
+//	Canary        canary.go    A second workload gets content only after a Pod has stayed ready with it.
+//	Economy       economy.go   Every restart has a cause of its own.
+//	Quiet         quiet.go     KICK writes nothing at rest, and never shows a value.
 //
 // The only excuse is a Hazard, which the model notes when it injects a case of docs/limits.md. The clean profile injects none.
 package judge
@@ -41,6 +42,7 @@ type Trace struct {
 	Successes   []Success
 	Revocations []Revocation
 	Deliveries  []Delivery
+	Attempts    []Attempt
 	Output      []string
 
 	// What the Pods have done.
@@ -116,6 +118,8 @@ type Workload struct {
 	// RolledOutAt is when a rollout was last complete, apart from Pods that were down before it or that scaling has added.
 	RolledOutAt time.Time
 	Paused      bool
+	// Unsettled is true while a Pod is missing, outdated or not ready.
+	Unsettled bool
 	// Failed is true if its request shows a failure.
 	Failed bool
 }
@@ -172,7 +176,7 @@ type End struct {
 
 // Broken describes each broken promise.
 func (t *Trace) Broken() []string {
-	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueExit(), t.gate(), t.limits(), t.canary(), t.economy(), t.quiet())
+	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueExit(), t.dueExit(), t.gate(), t.limits(), t.canary(), t.economy(), t.quiet())
 }
 
 // span is a period with both of its ends.

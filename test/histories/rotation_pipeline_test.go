@@ -1,0 +1,114 @@
+package histories
+
+import (
+	"context"
+	"encoding/base64"
+	"maps"
+	"os"
+	"path/filepath"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/revocation"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/kubectl/wait"
+	"github.com/kick-dev/kick/test/histories/judge"
+)
+
+// printedPipeline is that of docs/rotation.md: scan, store the new value, and wait.
+var printedPipeline = waitForm{forSecret: true, byValue: true, searches: true, withState: true}
+
+// attempt is one run of the pipeline.
+type attempt struct {
+	timeout time.Duration
+	// stillEncoded is true if the user has forgotten to decode the old value.
+	stillEncoded bool
+}
+
+func drawAttempts(t *rapid.T) []attempt {
+	hasty := attempt{timeout: 2 * time.Second}
+	patient := attempt{timeout: waitTimeout}
+	return oneOf(t, "attempts", [][]attempt{{hasty}, {hasty}, {hasty, hasty}, {hasty, patient}, {patient}, {{time.Minute, true}, hasty}}...)
+}
+
+// runPipeline retries the pipeline with one state file. Before the last retries, the user intervenes and lets the rollouts finish.
+func (r *rotation) runPipeline() (result wait.Result) {
+	directory := must(os.MkdirTemp("", "kick-history-"))
+	defer func() { must(directory, os.RemoveAll(directory)) }()
+	r.stateFile = filepath.Join(directory, "rotation.json")
+	for _, a := range r.firstAttempts {
+		if result = r.try(a); result == wait.Verified {
+			return result
+		}
+	}
+	for left := 3; left > 0 && result != wait.Verified; left-- {
+		r.finishPlan()
+		r.intervene(r.awaitedSources())
+		r.c.advance(5 * time.Minute)
+		result = r.try(attempt{timeout: time.Minute})
+	}
+	return result
+}
+
+// try makes one attempt, and tells the judge about it unless the user or a stopped KICK may be the reason for a failure.
+func (r *rotation) try(a attempt) wait.Result {
+	r.oldValueFile = r.oldValue
+	if a.stillEncoded {
+		r.oldValueFile = base64.StdEncoding.EncodeToString([]byte(r.oldValue))
+	}
+	r.changeNeighbours()
+	t := r.c.trace
+	kickRuns := len(r.c.managers) > 0
+	noted := judge.Attempt{From: r.c.now, Related: namesOf(r.awaitedSources()), All: t.allWithJobs()}
+	result := r.runCommands(a.timeout)
+	noted.Rotation = r.asked()
+	noted.Until = r.c.now
+	noted.Stored = !r.storedAt.IsZero()
+	noted.Succeeded = result == wait.Verified
+	if kickRuns && !a.stillEncoded && a.timeout > t.Lag {
+		t.Attempts = append(t.Attempts, noted)
+	}
+	if state, err := os.ReadFile(r.stateFile); err == nil {
+		t.printed(string(state))
+	}
+	return result
+}
+
+func (r *rotation) runCommands(timeout time.Duration) wait.Result {
+	result := r.run(time.Minute, func(ctx context.Context, s *session.Session, options wait.Options) error {
+		options.Expected = nil
+		options.Unrelated = []revocation.Pattern{must(revocation.ParsePattern("configmap/*"))}
+		_, err := wait.Prepare(ctx, s, scan.Query{In: connection.Namespaces{Names: r.namespaces}}, options)
+		return err
+	})
+	if result != wait.Verified {
+		return result
+	}
+	if r.storedAt.IsZero() { // Storing the same value again changes nothing.
+		r.store()
+	}
+	return r.waitForSource(timeout)
+}
+
+// changeNeighbours makes the writes that must not block a rotation: new content in each unrelated ConfigMap, and new metadata on another
+// Secret, by the owner of its content.
+func (r *rotation) changeNeighbours() {
+	for _, name := range r.copiesOf(cfg) {
+		if r.isUnrelated(name) {
+			r.g.writeCleanly(name, func(data map[string]string) { maps.Copy(data, r.g.newContent("a")) })
+		}
+	}
+	if name := r.copiesOf(mail)[0]; name != r.secondPlace {
+		r.c.annotate(name, true)
+	}
+}
+
+// isUnrelated reports whether --unrelated 'configmap/*' is true of a source.
+func (r *rotation) isUnrelated(name sourceref.Source) bool {
+	return name.Kind == v1alpha1.ConfigMap && name != r.secondPlace
+}
