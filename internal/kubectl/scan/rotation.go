@@ -2,6 +2,7 @@ package scan
 
 import (
 	"slices"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -56,10 +57,32 @@ func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review, crashi
 	status := &o.request.Status
 	_, covers := requeststatus.Coverage(status.CurrentRollout).Changes[h.Key().Source]
 	unfinished := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
-	if covers && unfinished {
+	forOthers := len(crashing) == 0 && restartsForOthers(status, h.Key().Source, h.Time())
+	if covers && unfinished && !forOthers {
 		h.Facts.Unfinished = append(h.Facts.Unfinished,
 			revocation.Unfinished{Owner: o.String(), Reason: status.Ready().Reason, Crashing: crashing})
 	}
+}
+
+// restartsForOthers reports whether every Pod was ready with the last change of a source before the current restart. A restart covers all
+// sources, also those that did not cause it.
+func restartsForOthers(status *v1alpha1.KickRequestStatus, name sourceref.Source, changedAt time.Time) bool {
+	mayList := func(changes []v1alpha1.SourceChange, omitted int32) bool {
+		_, listed := requeststatus.Changes(changes)[name]
+		return listed || omitted > 0
+	}
+	for _, past := range status.History { // A restart inherits Before from an unfinished one that it replaces.
+		over := slices.Contains([]string{v1alpha1.ReasonSucceeded, v1alpha1.ReasonRolledBack, v1alpha1.ReasonStampRemoved}, past.Result)
+		if over || past.Served {
+			break
+		}
+		if mayList(past.Sources, past.SourcesOmitted) {
+			return false
+		}
+	}
+	restart := status.CurrentRollout
+	wasReady := restart != nil && restart.Before != nil && len(restart.Before.Unready) == 0
+	return wasReady && restart.StartedAt.After(changedAt) && !mayList(status.Causes, status.CausesOmitted)
 }
 
 // switchesTo reports whether the template of a workload uses a source, or one of some keys, while one of its Pods does not. That Pod has
