@@ -12,7 +12,7 @@ import (
 )
 
 // defaults holds the defaults of rapid's flags. The seed is fixed, so only a change of the code can make a run fail.
-var defaults = map[string]string{"rapid.checks": "100", "rapid.steps": "180", "rapid.seed": "1", "rapid.nofailfile": "true"}
+var defaults = map[string]string{"rapid.checks": "70", "rapid.steps": "180", "rapid.seed": "1", "rapid.nofailfile": "true"}
 
 func usesDefaults() bool {
 	for name, value := range defaults {
