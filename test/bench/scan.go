@@ -30,6 +30,7 @@ func scanCluster(ctx context.Context, b *bench) error {
 	b.report.add("scan", "requests", plain.requests, "").atMost(scanRequests)
 	search, err := measureScan(ctx, b, "--old-value-file=-")
 	b.report.add("scan", "time with --old-value-file", search.took.Seconds(), "s").atMost(searchSeconds)
+	b.report.add("scan", "CPU with --old-value-file", search.cpu.Seconds(), "s")
 	b.report.add("scan", "peak RSS with --old-value-file", mebibytes(search.peak), "MiB").atMost(searchMebibytes)
 	return err
 }

@@ -45,8 +45,10 @@ func (p pluginProcess) text() string { return string(p.output.Contents()) }
 // prints waits for a text, and expects the plugin to be running still.
 func (p pluginProcess) prints(ctx context.Context, text string) {
 	GinkgoHelper()
-	Eventually(p.text).WithContext(ctx).Should(ContainSubstring(text))
-	Expect(p.Session).NotTo(gexec.Exit(), p.text())
+	Eventually(func() string {
+		Expect(p.Session).NotTo(gexec.Exit(), p.text) // An exit fails the spec at once.
+		return p.text()
+	}).WithContext(ctx).Should(ContainSubstring(text))
 }
 
 // exits waits for the end of the plugin, and returns its output.

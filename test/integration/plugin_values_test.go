@@ -150,7 +150,7 @@ var _ = Describe("A wait before a revocation", coreSpec, func() {
 
 		Expect(resultOf(ctx, namespace)).To(Equal("CannotVerify"))
 		byValue := startPlugin(ctx, "wait", "secret/db", "-n", namespace, expecting(newPassword))
-		byValue.prints(ctx, "restart deployment/web while this command runs")
+		byValue.prints(ctx, "kubectl rollout restart deployment/web")
 		replacePods(ctx, web)
 		byValue.exits(ctx, 0)
 	}, NodeTimeout(pollTimeout*2))
