@@ -33,6 +33,8 @@ type Restart struct {
 	Stalled bool `json:"-"`
 	// Remedy is what the user can do: a command, where there is one.
 	Remedy string `json:"remedy,omitempty"`
+	// alternative continues the remedy in a sentence.
+	alternative string
 	// Freeze names the suspension or the Deny window that blocks the restart. EmergencyAdvice then names the command that bypasses it.
 	Freeze          string `json:"freeze,omitempty"`
 	EmergencyAdvice string `json:"emergency,omitempty"`
@@ -172,7 +174,7 @@ func (c *checker) restartByKick(u *sourceUse, started bool) Restart {
 	status := cmp.Or(o.status(), &v1alpha1.KickRequestStatus{})
 	switch reason := cmp.Or(status.Ready().Reason, string(v1alpha1.PhasePending)); {
 	case c.kick != nil && !c.kick.Ready():
-		return Restart{Summary: "KICK is not running", Remedy: runDoctor}
+		return Restart{Summary: "KICK is not running", Remedy: runDoctor, alternative: ", or " + o.directRestart()}
 	case block.Wait == requeststatus.PolicySuspended && !started:
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
 	case block.Wait == requeststatus.DryRun && !started:

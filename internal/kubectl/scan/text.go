@@ -346,7 +346,7 @@ func (r Restart) After(message string) string {
 	case r.Freeze != "":
 		return message + "; nothing will restart it, because " + r.Summary + " (" + r.Freeze + ")"
 	default:
-		return message + "; nothing will restart it, because " + r.Summary + "; to fix: " + r.Remedy
+		return message + "; nothing will restart it, because " + r.Summary + "; to fix: " + r.Remedy + r.alternative
 	}
 }
 
