@@ -58,7 +58,11 @@ func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.
 // resume counts a running restart. It replaces a reservation, which knows of no budget. The caller holds the lock.
 func (l *concurrencyLimiter) resume(key workload.Key, claim gate.ConcurrencyClaim) {
 	l.waiting.remove(key)
-	l.setSlot(key, slot{claim: claim, started: true, patchedAt: l.slots[key].patchedAt})
+	before := l.slots[key]
+	l.setSlot(key, slot{claim: claim, started: true, patchedAt: before.patchedAt})
+	if claim.Stalled && !before.claim.Stalled { // Their messages have to say so.
+		l.enqueueWorkloads(l.waiting.with(l.usage.BlockedByStalled)...)
+	}
 }
 
 // acquire returns the empty string if a workload has a slot. Otherwise it says which limit is reached, and the workload waits.
@@ -156,6 +160,7 @@ func (l *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClai
 	held, granted := l.slots[key]
 	switch stage := requeststatus.StageOf(status); {
 	case requeststatus.Restarting(status):
+		claim.Stalled = requeststatus.IsStalled(status)
 		l.resume(key, claim)
 	case stage == requeststatus.InQuietPeriod && claim.Urgent:
 		l.request(key, claim)

@@ -27,6 +27,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/internal/core/place"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/timeutil"
@@ -98,8 +99,8 @@ type reconciliation struct {
 	attempts  attempts
 	// beganAt is the local time before the first fact was read.
 	beganAt time.Time
-	// runningUntil is the deadline of KICK's incomplete rollout, zero for none.
-	runningUntil time.Time
+	// placeFacts are from the beginning of the reconcile.
+	placeFacts place.Facts
 }
 
 func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Result, error) {
@@ -143,13 +144,13 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 		state.lastReconcile = newReconcileState(r.gathering.ReconcileCache, r.attempts)
 	})
 	defer r.warnAboutAnnotations(known.warningChecksum)
-	if r.runningUntil, err = c.holdUnrecorded(ctx, target, kickRequest); err != nil {
+	if err := r.readPlace(ctx, statusOf(kickRequest)); err != nil {
 		return ctrl.Result{}, err
 	}
 	if kickRequest == nil {
-		r.updateSlot(request.Step{})
+		heldUntil := r.updateSlot(request.Step{})
 		recheckAt, err := r.requestIfStale(ctx)
-		return r.requeueAt(timeutil.Earliest(recheckAt, r.runningUntil)), err
+		return r.requeueAt(timeutil.Earliest(recheckAt, heldUntil)), err
 	}
 	r.beganAt = c.Timers.Now()
 	r.attempts = r.attempts.of(kickRequest)
@@ -199,8 +200,8 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 	if step.Delete {
 		return ctrl.Result{}, r.remove(ctx, kickRequest)
 	}
-	keepsRestarting := step.Stamp == "" && requeststatus.Restarting(&kickRequest.Status) && requeststatus.Restarting(&step.Status)
-	if keepsRestarting { // The restart counts against its current limits, even if the write below fails.
+	if step.Stamp == "" && r.holdByStored(&kickRequest.Status).Held() && r.holdAfter(step).Held() {
+		// The restart counts against its current limits, even if the write below fails.
 		r.updateSlot(step)
 	}
 	saved, err := r.store(ctx, kickRequest, step, now)
@@ -217,7 +218,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		return ctrl.Result{}, r.workloads.CancelRestart(ctx, r.gathering.Workload)
 	}
 	// The slot is released only after the end of the restart is stored, so the requests never show more restarts than the limit allows.
-	r.updateSlot(step)
+	heldUntil := r.updateSlot(step)
 	r.prioritizeDependencies(step)
 	if len(step.AwaitedCanaries) > 0 {
 		r.canaryWaiters.set(key, step.AwaitedCanaries)
@@ -227,7 +228,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.WatchPod}
 		r.PodWatcher.Watch(ctx, pod, r.gathering.PodsVersion(), func() { r.Enqueue(key) })
 	}
-	result := r.requeueAt(timeutil.Earliest(timeutil.Earliest(step.RecheckAt, step.ReportAt), r.unrecordedUntil(&step.Status)))
+	result := r.requeueAt(timeutil.Earliest(timeutil.Earliest(step.RecheckAt, step.ReportAt), heldUntil))
 	if result.RequeueAfter > 0 && requeststatus.Restarting(&step.Status) {
 		// A running restart goes behind all restarts that are due. The queue keeps the higher of two priorities, so a timer of normal
 		// priority would promote the updates of the rollout too.
@@ -242,21 +243,6 @@ func (r *reconciliation) requeueAt(at time.Time) ctrl.Result {
 		return ctrl.Result{}
 	}
 	return ctrl.Result{RequeueAfter: max(at.Sub(r.Clock.Now()), time.Millisecond)}
-}
-
-// unrecordedUntil is how long the workload keeps its slot for a restart that a status does not follow, zero for no such restart.
-func (r *reconciliation) unrecordedUntil(status *v1alpha1.KickRequestStatus) time.Time {
-	if follows(status, r.gathering.Workload) || requeststatus.Restarting(status) {
-		return time.Time{}
-	}
-	return r.runningUntil
-}
-
-// updateSlot tells the limiter the status of a step.
-func (r *reconciliation) updateSlot(step request.Step) {
-	if r.unrecordedUntil(&step.Status).IsZero() {
-		r.limiter.update(r.gathering.Workload.Key, step.Claim, &step.Status)
-	}
 }
 
 // prioritizeDependencies raises the priority of the background work that a restart waits for: the reconciles of its canaries, and the first
@@ -274,9 +260,7 @@ func (r *reconciliation) prioritizeDependencies(step request.Step) {
 
 // fail ends a reconcile with an error. An error such as a missing permission can persist, and must not block other workloads.
 func (r *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
-	// The retry of a denied patch is not stored before it is sent, so that restart may have begun.
-	mayRun := requeststatus.Restarting(&kickRequest.Status) || requeststatus.StageOf(&kickRequest.Status) == requeststatus.RestartDenied
-	if !queue.IsWriteConflict(err) && !mayRun {
+	if !queue.IsWriteConflict(err) && !r.holdByStored(&kickRequest.Status).Held() {
 		r.updateSlot(request.Step{})
 	}
 	return ctrl.Result{}, err
@@ -298,7 +282,7 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 	g := r.gathering
 	g.Requests = r.peerRequest
 	g.CheckConcurrency = func(context.Context) (string, error) {
-		if g.Facts.Rollout.Complete || !follows(&kickRequest.Status, g.Workload) {
+		if g.Facts.Rollout.Complete || !r.holdByStored(&kickRequest.Status).PassesOn {
 			return r.limiter.acquireAnew(g.Workload.Key, step.Claim), nil
 		}
 		return r.limiter.acquire(g.Workload.Key, step.Claim), nil

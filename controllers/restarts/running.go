@@ -10,6 +10,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/place"
+	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
@@ -29,20 +31,21 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 		if err != nil {
 			return nil, err
 		}
-		until, err := c.ownRolloutDeadline(ctx, target, slot{started: target.HasOwnStamp()})
+		known, err := c.Gatherer.Resolver.PlaceFacts(ctx, target, target.HasOwnStamp())
 		if err != nil {
 			return nil, err
 		}
-		status := statusOf(kickRequest)
-		recorded := requeststatus.Restarting(status) || justPatched(status, target)
-		if unfollowed := !until.IsZero() && !follows(status, target); !recorded && !unfollowed {
+		hold := place.Of(statusOf(kickRequest), known, c.Clock.Now())
+		if !hold.Held() {
 			continue
 		}
 		claim, err := c.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target)
 		if err != nil {
 			return nil, err
 		}
-		if !recorded { // An editor can imitate KICK's stamp, so stamps alone get no more than the share of their namespace.
+		claim.Stalled = requeststatus.IsStalled(statusOf(kickRequest))
+		// An editor can imitate KICK's stamp, so stamps alone get no more than the share of their namespace.
+		if hold.Reason == place.Unrecorded {
 			usage := cmp.Or(unrecorded[claim.Namespace], &gate.Usage{ClusterLimit: c.limiter.usage.ClusterLimit})
 			unrecorded[claim.Namespace] = usage
 			if !usage.Allows(claim) {
@@ -55,24 +58,48 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 	return running, nil
 }
 
-// justPatched reports whether a decided restart is on the template, and its status does not say so yet. It may still show a denial.
-func justPatched(status *v1alpha1.KickRequestStatus, target *workload.Workload) bool {
-	decided := status.CurrentRollout
-	return decided != nil && decided.Stamp != "" && !decided.Issued && decided.Stamp == target.Stamp()
+// readPlace reads the facts for place.Of. A rollout that no request shows gets its current limits here, because no step will supply them.
+func (r *reconciliation) readPlace(ctx context.Context, status *v1alpha1.KickRequestStatus) (err error) {
+	target := r.gathering.Workload
+	r.placeFacts, err = r.Gatherer.Resolver.PlaceFacts(ctx, target, r.limiter.slotOf(target.Key).started)
+	if err != nil || r.holdByStored(status).Reason != place.Unrecorded {
+		return err
+	}
+	claim, err := r.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target)
+	if err == nil {
+		claim.Stalled = requeststatus.IsStalled(status)
+		r.limiter.hold(target.Key, claim)
+	}
+	return err
 }
 
-// holdUnrecorded keeps the slot of a running restart that its request does not follow. It returns the deadline of the running restart,
-// whether or not the request follows it, and zero if there is none. The request may be nil.
-func (c *Controller) holdUnrecorded(ctx context.Context, target *workload.Workload, kickRequest *v1alpha1.KickRequest) (time.Time, error) {
-	until, err := c.ownRolloutDeadline(ctx, target, c.limiter.slotOf(target.Key))
-	if until.IsZero() || follows(statusOf(kickRequest), target) {
-		return until, err
+// holdByStored is the hold by a status that may lag behind a patch.
+func (r *reconciliation) holdByStored(status *v1alpha1.KickRequestStatus) place.Hold {
+	return place.Of(status, r.currentPlaceFacts(), r.Clock.Now())
+}
+
+// holdAfter is the hold once a step is taken.
+func (r *reconciliation) holdAfter(step request.Step) place.Hold {
+	known := r.currentPlaceFacts()
+	known.Decided = true
+	return place.Of(&step.Status, known, r.Clock.Now())
+}
+
+// currentPlaceFacts adds a patch of this reconcile.
+func (r *reconciliation) currentPlaceFacts() place.Facts {
+	known := r.placeFacts
+	known.Stamp = r.gathering.Workload.Stamp()
+	known.PatchedAt = r.limiter.slotOf(r.gathering.Workload.Key).patchedAt
+	return known
+}
+
+// updateSlot tells the limiter the status of a step. It returns when the hold ends by itself, zero for never.
+func (r *reconciliation) updateSlot(step request.Step) time.Time {
+	hold := r.holdAfter(step)
+	if hold.Reason != place.Unrecorded {
+		r.limiter.update(r.gathering.Workload.Key, step.Claim, &step.Status)
 	}
-	claim, err := c.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target)
-	if err == nil {
-		c.limiter.hold(target.Key, claim)
-	}
-	return until, err
+	return hold.Until
 }
 
 func statusOf(kickRequest *v1alpha1.KickRequest) *v1alpha1.KickRequestStatus {
@@ -80,25 +107,4 @@ func statusOf(kickRequest *v1alpha1.KickRequest) *v1alpha1.KickRequestStatus {
 		return &v1alpha1.KickRequestStatus{}
 	}
 	return &kickRequest.Status
-}
-
-// follows reports whether a status shows how the restart on the template goes. It does not if an editor has deleted the request that made
-// that restart, or if a later restart is decided and cannot be written.
-func follows(status *v1alpha1.KickRequestStatus, target *workload.Workload) bool {
-	next := status.CurrentRollout
-	displaced := next != nil && next.Stamp != "" && !next.Issued && next.Stamp != target.Stamp()
-	return len(status.History) > 0 && !displaced
-}
-
-// ownRolloutDeadline returns the deadline of KICK's incomplete rollout, zero for none.
-func (c *Controller) ownRolloutDeadline(ctx context.Context, target *workload.Workload, held slot) (time.Time, error) {
-	if state := target.RolloutState(); !held.started || state.Complete || state.Paused || state.OnDelete {
-		return time.Time{}, nil
-	}
-	effective, err := c.Gatherer.Resolver.EffectivePolicy(ctx, target)
-	restartedAt := cmp.Or(held.patchedAt, requeststatus.StampTime(target.Stamp()))
-	if err != nil || !effective.Managed() || c.Clock.Now().Sub(restartedAt).Abs() >= effective.RolloutDeadline() {
-		return time.Time{}, err
-	}
-	return restartedAt.Add(effective.RolloutDeadline()), nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/list"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -45,6 +46,21 @@ func (w *waitingList) claimOf(key workload.Key) (gate.ConcurrencyClaim, bool) {
 		return element.Value.(waiter).line.claim, true
 	}
 	return gate.ConcurrencyClaim{}, false
+}
+
+// with returns the workloads whose claims match.
+func (w *waitingList) with(matches func(gate.ConcurrencyClaim) bool) (keys []workload.Key) {
+	for _, namespace := range slices.Sorted(maps.Keys(w.lines)) {
+		for _, l := range w.lines[namespace] {
+			if !matches(l.claim) {
+				continue
+			}
+			for element := l.waiters.Front(); element != nil; element = element.Next() {
+				keys = append(keys, element.Value.(waiter).key)
+			}
+		}
+	}
+	return keys
 }
 
 // add puts a workload at the end of the line for its claim, or at the front. The workload leaves the line that it was in.

@@ -137,6 +137,34 @@ var _ = Describe("The limit on concurrent restarts", func() {
 			"a blocked rollout keeps its place in its own namespace")
 	}, NodeTimeout(pollTimeout*4))
 
+	It("of a cluster policy holds against an override, and tells an editor what another namespace's crashes block", func(ctx SpecContext) {
+		namespace, _, web := adoptedWeb(ctx)
+		source := secret(newNamespace(ctx), "db", "1")
+		holder := deployment(source.Namespace, "holder", envFromSecret("db"), podLabel(testbed.LabelHold, "true"))
+		adoptConsumers(ctx, asIs, source, holder)
+		labelStage(ctx, namespace, "narrow")
+		labelStage(ctx, source.Namespace, "narrow")
+		rule := applyClusterPolicy(ctx, clusterPolicy("narrow", func(s *v1alpha1.ClusterKickPolicySpec) { s.Restart.MaxConcurrent = new(int32(1)) }))
+		rewrite(ctx, source, "2")
+		Eventually(func() string {
+			return kubectl(ctx, "get", "pods", "-n", source.Namespace, "-o=name", "-l", testbed.LabelHold)
+		}).
+			WithContext(ctx).Should(ContainSubstring("pod/holder"))
+		pluginOutput(ctx, "restart", "deployment/"+web.Name, "-n", namespace, "--override")
+		blocked(ctx, v1alpha1.ReasonConcurrencyLimit, web)
+
+		kubectl(ctx, "label", "pods", "-n", source.Namespace, "-l", testbed.LabelHold, testbed.LabelFails+"=true", testbed.LabelHold+"-")
+		explain := append(bindUserRole(ctx, namespace, "erin", "edit"), "explain", "deployment/"+web.Name, "-n", namespace)
+		Eventually(func() string { return strings.Join(strings.Fields(pluginOutput(ctx, explain...)), " ") }).WithContext(ctx).
+			WithPolling(time.Second).WithTimeout(2 * pollTimeout).Should(And(
+			ContainSubstring("1 restart in another namespace, all stalled"), ContainSubstring("maxConcurrent of ClusterKickPolicy narrow"),
+			Not(ContainSubstring("about to restart")), Not(ContainSubstring("holder"))))
+
+		change(ctx, rule, func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Restart.MaxConcurrent = new(int32(2)) })
+		expectRestarts(ctx, 1, web)
+		Expect(k8s.Delete(ctx, holder)).To(Succeed())
+	}, NodeTimeout(pollTimeout*4))
+
 	It("of the cluster is not taken by workloads that imitate a restart", func(ctx SpecContext) {
 		const limit = 20 // The reserve is four places. The rollouts that earlier specs have left may hold some.
 		DeferCleanup(configureKick, "maxConcurrentRestarts=50")

@@ -32,6 +32,9 @@ func (r *Resolver) BudgetsOf(ctx context.Context, w *workload.Workload) (assess.
 // ConcurrencyClaimOf returns the concurrency limits that a restart of the workload counts against.
 func (r *Resolver) ConcurrencyClaimOf(ctx context.Context, w *workload.Workload) (gate.ConcurrencyClaim, error) {
 	effective, err := r.EffectivePolicy(ctx, w)
+	if err == nil {
+		err = r.markSingleNamespace(ctx, &effective, w.Key.Namespace)
+	}
 	if err != nil {
 		return gate.ConcurrencyClaim{}, err
 	}
@@ -39,8 +42,11 @@ func (r *Resolver) ConcurrencyClaimOf(ctx context.Context, w *workload.Workload)
 	return gate.NewConcurrencyClaim(w.Key.Namespace, effective, budgets.Matching, false), err
 }
 
-// readBudgets reads the budgets of the workload, without their Pods.
+// readBudgets reads the budgets of the workload, without their Pods, and what else its concurrency claim needs.
 func (g *Gathering) readBudgets(ctx context.Context) (err error) {
+	if err := g.Resolver.markSingleNamespace(ctx, &g.Facts.Policy, g.Workload.Key.Namespace); err != nil {
+		return err
+	}
 	g.Facts.Budgets, err = g.Resolver.BudgetsOf(ctx, g.Workload)
 	return err
 }

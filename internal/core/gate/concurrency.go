@@ -24,6 +24,10 @@ type PoolLimit struct {
 	Pool
 	// Limit is the most restarts that may run in the pool at once, including this restart. Zero means no limit.
 	Limit int
+	// Reserve is true if some places stay free for other namespaces.
+	Reserve bool
+	// HowToRaise says who can raise the limit, and where. It is empty if nobody can.
+	HowToRaise string
 }
 
 // ConcurrencyClaim lists the concurrency limits that a restart counts against.
@@ -35,6 +39,8 @@ type ConcurrencyClaim struct {
 	// Standstill is true if the restart needs a user to act, and none of its Pods is starting. Other namespaces do not wait for it. Its own
 	// namespace does, because one fix, such as a larger quota, may let all such restarts continue at once.
 	Standstill bool
+	// Stalled is true if the request of a running restart is Stalled. Only messages depend on it.
+	Stalled bool
 	// KeepsPlace is true for the next restart of a workload that holds a place, which takes nothing from the reserve.
 	KeepsPlace bool
 }
@@ -45,8 +51,14 @@ func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets [
 	claim := ConcurrencyClaim{Namespace: namespace}
 	for _, p := range effective.Policies {
 		limit := PoolLimit{Pool: Pool{Namespace: namespace, Name: "maxConcurrent of policy " + p.Name}, Limit: p.MaxConcurrent}
+		who := "whoever may edit policies in this namespace"
 		if p.Cluster {
 			limit.Namespace = ""
+			who = "a cluster administrator"
+		}
+		if p.MaxConcurrent > 0 {
+			limit.Reserve = HasReserve(p)
+			limit.HowToRaise = who + " can raise spec.restart.maxConcurrent of " + p.DisplayName()
 		}
 		claim.Limits = append(claim.Limits, limit)
 	}
@@ -58,6 +70,11 @@ func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets [
 		claim.Limits = append(claim.Limits, limit)
 	}
 	return claim
+}
+
+// HasReserve reports whether the limit of a policy keeps places free for its other namespaces.
+func HasReserve(p policy.Policy) bool {
+	return p.Cluster && !p.SingleNamespace && p.MaxConcurrent > reserveFactor
 }
 
 // WithCanaryLimits adds a limit on the number of canaries for each change. Without it, two workloads that are reconciled at the same

@@ -83,10 +83,12 @@ func TestTheClusterLimitKeepsAReserveForOtherNamespaces(t *testing.T) {
 		policy policy.Policy
 		want   []int
 	}{
-		"a large limit":        {limit: 50, want: []int{40, 8, 2, 0}},
-		"a small limit":        {limit: 4, want: []int{4, 0}},
-		"the smallest reserve": {limit: 5, want: []int{4, 1, 0}},
-		"maxConcurrent":        {policy: policy.Policy{Cluster: true, MaxConcurrent: 10}, want: []int{10, 0}},
+		"a large limit":              {limit: 50, want: []int{40, 8, 2, 0}},
+		"a small limit":              {limit: 4, want: []int{4, 0}},
+		"the smallest reserve":       {limit: 5, want: []int{4, 1, 0}},
+		"maxConcurrent":              {policy: policy.Policy{Cluster: true, MaxConcurrent: 10}, want: []int{8, 2, 0}},
+		"a policy for one namespace": {policy: policy.Policy{Cluster: true, SingleNamespace: true, MaxConcurrent: 10}, want: []int{10}},
+		"a KickPolicy":               {policy: policy.Policy{MaxConcurrent: 10}, want: []int{10, 10}},
 	} {
 		usage := gate.Usage{ClusterLimit: tc.limit}
 		for n, want := range tc.want {

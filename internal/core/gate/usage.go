@@ -9,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// reserveFactor keeps places of the cluster's limit free for other namespaces. A namespace starts a restart only while it runs fewer than
+// reserveFactor keeps places of a shared limit free for other namespaces. A namespace starts a restart only while it runs fewer than
 // this many times the free places. Alone in the cluster, it gets 40 of 50 places, and 4 of 4.
 const reserveFactor = 4
 
@@ -24,11 +24,11 @@ type Usage struct {
 	running map[canary.ID]ConcurrencyClaim
 	// The counts have no zero values.
 	inPool      map[Pool]int
-	inNamespace map[string]int
-	standing    map[namespaceInPool]int
+	inNamespace map[namespaceInPool]int
+	// standing counts the restarts at a standstill, which count only for their own namespace.
+	standing map[namespaceInPool]int
 }
 
-// namespaceInPool is the key of the restarts at a standstill, which count only for their own namespace.
 type namespaceInPool struct {
 	namespace string
 	pool      Pool
@@ -40,7 +40,7 @@ func (u *Usage) Set(id canary.ID, claim ConcurrencyClaim) {
 	if u.running == nil {
 		u.running = map[canary.ID]ConcurrencyClaim{}
 		u.inPool = map[Pool]int{}
-		u.inNamespace = map[string]int{}
+		u.inNamespace = map[namespaceInPool]int{}
 		u.standing = map[namespaceInPool]int{}
 	}
 	u.running[id] = claim
@@ -56,8 +56,8 @@ func (u *Usage) Remove(id canary.ID) {
 }
 
 func (u *Usage) count(claim ConcurrencyClaim, step int) {
-	addTo(u.inNamespace, claim.Namespace, step)
 	for _, limit := range u.limitsOf(claim) {
+		addTo(u.inNamespace, namespaceInPool{claim.Namespace, limit.Pool}, step)
 		if claim.Standstill {
 			addTo(u.standing, namespaceInPool{claim.Namespace, limit.Pool}, step)
 		} else {
@@ -73,11 +73,16 @@ func addTo[K comparable](counts map[K]int, key K, step int) {
 }
 
 func (u *Usage) limitsOf(claim ConcurrencyClaim) []PoolLimit {
-	return append(slices.Clip(claim.Limits), PoolLimit{Pool: clusterPool, Limit: u.ClusterLimit})
+	return append(slices.Clip(claim.Limits), PoolLimit{
+		Pool: clusterPool, Limit: u.ClusterLimit, Reserve: true,
+		HowToRaise: "a cluster administrator can raise the chart value maxConcurrentRestarts",
+	})
 }
 
 // InNamespace counts the restarting workloads of a namespace.
-func (u *Usage) InNamespace(namespace string) int { return u.inNamespace[namespace] }
+func (u *Usage) InNamespace(namespace string) int {
+	return u.inNamespace[namespaceInPool{namespace, clusterPool}]
+}
 
 // Allows reports whether every limit of a claim allows one more restart.
 func (u *Usage) Allows(claim ConcurrencyClaim) bool {
@@ -88,13 +93,31 @@ func (u *Usage) Allows(claim ConcurrencyClaim) bool {
 // reachedLimit returns the limit that blocks a claim, and whether its free places are reserved for other namespaces.
 func (u *Usage) reachedLimit(claim ConcurrencyClaim) (limit PoolLimit, byReserve, reached bool) {
 	for _, limit := range u.limitsOf(claim) {
-		free := limit.Limit - u.inPool[limit.Pool] - u.standing[namespaceInPool{claim.Namespace, limit.Pool}]
-		onlyReserveLeft := limit.Pool == clusterPool && !claim.KeepsPlace && u.InNamespace(claim.Namespace) >= reserveFactor*free
+		own := namespaceInPool{claim.Namespace, limit.Pool}
+		free := limit.Limit - u.inPool[limit.Pool] - u.standing[own]
+		onlyReserveLeft := limit.Reserve && !claim.KeepsPlace && u.inNamespace[own] >= reserveFactor*free
 		if full := free <= 0 || onlyReserveLeft; full && limit.Limit > 0 {
 			return limit, free > 0, true
 		}
 	}
 	return PoolLimit{}, false, false
+}
+
+// holders returns the restarts that count against a limit for a namespace.
+func (u *Usage) holders(limit PoolLimit, namespace string) (ids []canary.ID) {
+	for id, other := range u.running {
+		inPool := limit.Pool == clusterPool || slices.ContainsFunc(other.Limits, func(l PoolLimit) bool { return l.Pool == limit.Pool })
+		if standsElsewhere := other.Standstill && id.Namespace != namespace; inPool && !standsElsewhere {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// BlockedByStalled reports whether a claim waits for a limit whose holders are all stalled, so that no place will be free soon.
+func (u *Usage) BlockedByStalled(claim ConcurrencyClaim) bool {
+	limit, _, reached := u.reachedLimit(claim)
+	return reached && !slices.ContainsFunc(u.holders(limit, claim.Namespace), func(id canary.ID) bool { return !u.running[id].Stalled })
 }
 
 // LimitMessage describes the limit that blocks a restart, and is empty for none. It names the restarts that hold the limit. Those in other
@@ -113,11 +136,8 @@ func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) s
 	}
 	var named []string
 	unnamed := 0
-	for id, other := range u.running {
-		inPool := func(l PoolLimit) bool { return l.Pool == limit.Pool }
+	for _, id := range u.holders(limit, claim.Namespace) {
 		switch {
-		case limit.Pool != clusterPool && !slices.ContainsFunc(other.Limits, inPool):
-		case other.Standstill && id.Namespace != claim.Namespace:
 		case id.Namespace == claim.Namespace:
 			named = append(named, id.String())
 		case nameOtherNamespaces:
@@ -134,6 +154,10 @@ func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) s
 	if unnamed > 0 {
 		holders = append(holders, textutil.Plural(unnamed, "restart in another namespace", "restarts in other namespaces"))
 	}
-	return fmt.Sprintf("waiting for other restarts to finish: the %s is reached, and at the last check it was held by %s",
+	message := fmt.Sprintf("waiting for other restarts to finish: the %s is reached, and at the last check it was held by %s",
 		name, strings.Join(holders, ", and by "))
+	if u.BlockedByStalled(claim) && limit.HowToRaise != "" {
+		message += ", all stalled; " + limit.HowToRaise
+	}
+	return message
 }

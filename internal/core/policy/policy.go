@@ -69,6 +69,8 @@ type Policy struct {
 	FollowsCSI bool
 	// InCanaryNamespace is true if canaryNamespaces selects the namespace for which the policy was read. Parse leaves it false.
 	InCanaryNamespace bool
+	// SingleNamespace is true if a cluster policy is known to select only that namespace. Parse leaves it false.
+	SingleNamespace bool
 	// WithoutSecrets is true if KICK may not read Secrets. It is a setting of the installation, so Parse leaves it false.
 	WithoutSecrets bool
 	// Expiry lets a restart for a renewed certificate bypass the schedule if the Pods' certificate expires within this time. Zero disables

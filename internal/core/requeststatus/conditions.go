@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
@@ -12,6 +13,11 @@ import (
 
 // StalledAfter is how long a restart may wait for something that usually passes, such as a sync, before somebody has to look at it.
 const StalledAfter = 30 * time.Minute
+
+// IsStalled reports whether a request needs a person.
+func IsStalled(status *v1alpha1.KickRequestStatus) bool {
+	return meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
+}
 
 // stallsLater reports whether a request with this reason becomes Stalled once its state has lasted for StalledAfter.
 func stallsLater(reason string) bool {

@@ -120,7 +120,7 @@ func (s Stage) Executing() bool { return s >= SettingAnnotation && s <= Awaiting
 // Ended reports whether only a new change opens the request again.
 func (s Stage) Ended() bool { return s >= Succeeded }
 
-// Restarting reports whether a request counts against the limits on concurrent restarts: from the decision until the last old Pod is
+// Restarting reports whether a request shows a running restart, which lasts from the decision until the last old Pod is
 // gone, unless it waits for a user.
 func Restarting(status *v1alpha1.KickRequestStatus) bool {
 	return slices.Contains([]Stage{SettingAnnotation, RollingOut, OldPodsTerminating}, StageOf(status))

@@ -65,6 +65,8 @@ type factReader struct {
 	notes   []string
 	// others are the requests that the user may see, once they are listed.
 	others map[workload.Key]*v1alpha1.KickRequest
+	// othersForbidden is true if those are only the requests of this namespace.
+	othersForbidden bool
 	// podsForbidden is true if the user may not list the Pods or the revisions.
 	podsForbidden bool
 }

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,27 +13,53 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/place"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
-// checkConcurrency counts the restarts of other workloads, and says which limit is reached.
+// checkConcurrency counts the restarts of other workloads, and says which limit is reached. Only the leader knows every holder, so the
+// request has the last word on a wait.
 func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (limitReached string, err error) {
 	if r.others, err = r.otherRequests(ctx); err != nil {
 		return "", err
 	}
+	var quoted string
+	if r.request != nil && !r.isPreview() && requeststatus.StageOf(&r.request.Status) == requeststatus.Queued {
+		quoted = r.request.Status.Ready().Message
+	}
+	if r.othersForbidden && quoted != "" {
+		return quoted, nil
+	}
 	usage := &gate.Usage{ClusterLimit: r.installed.MaxConcurrent()}
 	for key, other := range r.others {
-		if key != r.target.Key && requeststatus.Restarting(&other.Status) {
-			usage.Set(key.ID(), claimOf(ctx, g, key))
+		if key != r.target.Key && r.holdsPlace(ctx, g, key, &other.Status) {
+			claim := claimOf(ctx, g, key)
+			claim.Stalled = requeststatus.IsStalled(&other.Status)
+			claim.Standstill = quoted == "" && other.Status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
+			usage.Set(key.ID(), claim)
 		}
 	}
 	manualPending := r.request != nil && requeststatus.ManualRestartPending(r.request)
 	overrides := manualPending && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
 	afterOverride := g.Facts.Policy.AfterOverride(overrides, overrides && r.request.Spec.Manual.ClusterOverride)
 	claim := gate.NewConcurrencyClaim(r.target.Key.Namespace, g.Facts.Policy, g.Facts.Budgets.Matching, !afterOverride.RespectsBudgets())
-	return usage.LimitMessage(claim, true), nil
+	return cmp.Or(usage.LimitMessage(claim, true), quoted), nil
+}
+
+// holdsPlace reads the workload only if its request hints at a rollout that the request does not follow. A preview has too many workloads
+// for that.
+func (r *factReader) holdsPlace(ctx context.Context, g *facts.Gathering, key workload.Key, status *v1alpha1.KickRequestStatus) bool {
+	var known place.Facts
+	stage := requeststatus.StageOf(status)
+	recreated := stage == requeststatus.AwaitingRollout && len(status.History) == 0
+	if hints := recreated || stage == requeststatus.RestartDenied; hints && !r.isPreview() {
+		if w, _ := g.Resolver.Workloads.GetLive(ctx, key); w != nil {
+			known, _ = g.Resolver.PlaceFacts(ctx, w, w.HasOwnStamp()) // Without its policies, the request alone decides.
+		}
+	}
+	return place.Of(status, known, r.cluster.Now()).Held()
 }
 
 // otherRequest implements facts.Requests with the list that checkConcurrency has made.
@@ -48,7 +75,8 @@ func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alp
 	var list v1alpha1.KickRequestList
 	err := r.cluster.Client.List(ctx, &list)
 	if apierrors.IsForbidden(err) {
-		r.note("restarts in other namespaces: you may not list kickrequests there, so concurrency limits only count this namespace")
+		r.note("restarts in other namespaces: you may not list kickrequests there, so only the KickRequest can show a wait for them")
+		r.othersForbidden = true
 		err = r.cluster.Client.List(ctx, &list, client.InNamespace(r.target.Key.Namespace))
 	}
 	if err != nil {

@@ -1,0 +1,84 @@
+// Package place decides whether a workload holds a place under the concurrency limits, for a reconcile, a new leader and the plugin alike.
+// gate.Usage counts the holders, and says whether a place is free.
+package place
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+// Facts is what is known of a workload besides its request.
+type Facts struct {
+	// Stamp is the restartedAt annotation on the template.
+	Stamp   string
+	Rollout rollout.State
+	// OwnRollout is true if KICK began the last rollout. A leader remembers that, and anybody else goes by the form of the stamp.
+	OwnRollout bool
+	// PatchedAt is when this leader sent its patch, zero if it has not. After denials that is long after the time in the stamp.
+	PatchedAt time.Time
+	// Deadline is the rolloutDeadline of the policies, zero if none manages the workload.
+	Deadline time.Duration
+	// Decided is true if the status is the result of a decision on these facts. A stored status may lag behind a patch.
+	Decided bool
+}
+
+// Reason says why a workload holds a place.
+type Reason int
+
+// The reasons.
+const (
+	// None: the workload holds no place.
+	None Reason = iota
+	// Recorded: the request shows a restart, from the decision until the last old Pod is gone, that does not wait for a user.
+	Recorded
+	// Patched: the decided restart is on the template, or may be, and the request does not say so yet.
+	Patched
+	// Unrecorded: KICK's rollout runs, but its request was deleted, or shows a later restart that cannot be written.
+	Unrecorded
+)
+
+// Hold is the answer for one workload.
+type Hold struct {
+	Reason Reason
+	// Until is when an Unrecorded rollout stops counting, because no request would end it. It is zero for the other reasons.
+	Until time.Time
+	// PassesOn is true if a place that the workload has serves its next restart too, because that restart replaces a running one.
+	PassesOn bool
+}
+
+// Held reports whether the workload counts against its limits.
+func (h Hold) Held() bool { return h.Reason != None }
+
+// Of decides whether a workload holds a place. The status is empty for a workload without a request.
+func Of(status *v1alpha1.KickRequestStatus, facts Facts, now time.Time) Hold {
+	next := status.CurrentRollout
+	unwritten := next != nil && next.Stamp != "" && !next.Issued
+	onTemplate := unwritten && next.Stamp == facts.Stamp
+	displaced := unwritten && !onTemplate
+	followed := len(status.History) > 0 && !displaced
+	// The retry of a denied patch is not stored before it is sent.
+	retried := requeststatus.StageOf(status) == requeststatus.RestartDenied && !facts.PatchedAt.IsZero()
+
+	state := facts.Rollout
+	restartedAt := cmp.Or(facts.PatchedAt, requeststatus.StampTime(facts.Stamp))
+	stands := state.Complete || state.Paused || state.OnDelete
+	runs := facts.OwnRollout && !stands && now.Sub(restartedAt).Abs() < facts.Deadline
+
+	hold := Hold{PassesOn: followed && !state.Complete}
+	switch {
+	case requeststatus.Restarting(status):
+		hold.Reason = Recorded
+	case onTemplate && !facts.Decided:
+		hold.Reason = Patched
+	case runs && !followed:
+		hold.Reason = Unrecorded
+		hold.Until = restartedAt.Add(facts.Deadline)
+	case retried && !facts.Decided:
+		hold.Reason = Patched
+	}
+	return hold
+}
