@@ -91,7 +91,7 @@ type Options struct {
 	// CheckWatches returns an error while a watch that fills a cache is missing. It may be nil.
 	CheckWatches func() error
 	// CheckPolicyWatches returns an error from the moment at which a watch of policies is missing. It may be nil.
-	CheckPolicyWatches func() error
+	CheckPolicyWatches func(namespace string) error
 	// CheckWebhooks returns an error if the API server cannot call KICK's webhooks. It is nil without webhooks.
 	CheckWebhooks func(context.Context) error
 }

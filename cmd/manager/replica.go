@@ -149,7 +149,7 @@ func (r *replica) addControllers() error {
 		Traces:                r.traces,
 		Clock:                 r.clock,
 		CheckWatches:          func() error { return r.watches.Check(nil) },
-		CheckPolicyWatches:    r.watches.CheckPolicies,
+		CheckPolicyWatches:    func(string) error { return r.watches.CheckPolicies() },
 		CheckWebhooks:         r.webhookCheck(),
 	})
 }

@@ -56,8 +56,8 @@ type Config struct {
 	PodWatcher PodWatcher
 	// Timers is the local clock.
 	Timers clock.WithDelayedExecution
-	// CheckPolicyWatches returns an error while the cache may lack a change of a policy. It may be nil.
-	CheckPolicyWatches func() error
+	// CheckPolicyWatches returns an error while the cache may lack a change of a policy for a namespace. It may be nil.
+	CheckPolicyWatches func(namespace string) error
 	// PrioritizeSources raises the priority of sources that are queued for a background check.
 	PrioritizeSources func(...source.Key)
 	// MaxConcurrent is how many workloads of the cluster may restart at the same time, zero for any number.

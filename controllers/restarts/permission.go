@@ -70,11 +70,11 @@ func (r *reconciliation) askGateAgain(ctx context.Context, saved *v1alpha1.KickR
 	return err
 }
 
-func (c *Controller) checkPolicyWatches() error {
-	if c.CheckPolicyWatches == nil {
+func (r *reconciliation) checkPolicyWatches() error {
+	if r.CheckPolicyWatches == nil {
 		return nil
 	}
-	return c.CheckPolicyWatches()
+	return r.CheckPolicyWatches(r.gathering.Workload.Key.Namespace)
 }
 
 // repeat calls a function at an interval. Once stop has returned, the function is not running and is not called again.
