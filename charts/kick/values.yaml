@@ -229,13 +229,17 @@ serviceAccount:
   annotations: {}
 
 # Limits KICK's service account, with ValidatingAdmissionPolicies, to the writes that KICK needs. Deny refuses
-# other writes. Warn allows and audits them; choose it if a mutating webhook edits the spec or labels of
-# workloads. None installs no policies. Empty means Deny if KICK has a ClusterRole, and otherwise None.
+# other writes. Warn allows and audits them. None installs no policies. Empty means Deny if KICK has a
+# ClusterRole, and otherwise None.
 admissionPolicy: ""
 
 # Annotations in a workload's metadata that your mutating webhooks may change during a restart. example.com/
 # allows the whole prefix. autopilot.gke.io/ is always allowed.
 admissionPolicyAnnotations: []
+
+# Annotations in a workload's Pod template that your mutating webhooks may change during a restart.
+# example.com/ allows the whole prefix. Does not apply to Argo Rollouts.
+admissionPolicyTemplateAnnotations: []
 
 # Which connections the Pods accept and make.
 networkPolicy:

@@ -1088,11 +1088,17 @@ spec:
   # The API server itself raises a DaemonSet's template generation, and ignores a value that a client writes.
   - name: writableNames
     expression: "[\"kick.dev/displaced-stamps\",\"kick.dev/redirected-restart\",\"deprecated.daemonset.template.generation\",\"autopilot.gke.io/\"]"
-  # A name that ends in a slash stands for all annotations with that prefix.
   - name: writableAnnotations
     expression: |-
-      (object.metadata.?annotations.orValue({}).map(key, string(key)) + oldObject.metadata.?annotations.orValue({}).map(key, string(key)))
+      (object.?metadata.?annotations.orValue({}).map(key, string(key)) + oldObject.?metadata.?annotations.orValue({}).map(key, string(key)))
       .filter(key, variables.writableNames.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
+  # These do not apply to an Argo Rollout, where a change of the Pod template starts a release.
+  - name: writableTemplateNames
+    expression: "[\"kubectl.kubernetes.io/restartedAt\"]"
+  - name: writableTemplateAnnotations
+    expression: |-
+      (object.?spec.?template.?metadata.?annotations.orValue({}).map(key, string(key)) + oldObject.?spec.?template.?metadata.?annotations.orValue({}).map(key, string(key)))
+      .filter(key, variables.writableTemplateNames.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
   - name: changedAroundSpec
     expression: |-
       (object.filter(key, !(key in ["metadata", "spec"]) && object[?key] != oldObject[?key]) +
@@ -1115,19 +1121,34 @@ spec:
       oldObject.?spec.?template.?spec.orValue({}).filter(key, !(key in []) && !(key in object.?spec.?template.?spec.orValue({})))).map(key, "spec.template.spec." + string(key)) +
       (object.?spec.?template.?metadata.orValue({}).filter(key, !(key in ["annotations"]) && object.?spec.?template.?metadata.orValue({})[?key] != oldObject.?spec.?template.?metadata.orValue({})[?key]) +
       oldObject.?spec.?template.?metadata.orValue({}).filter(key, !(key in ["annotations"]) && !(key in object.?spec.?template.?metadata.orValue({})))).map(key, "spec.template.metadata." + string(key)) +
-      (object.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in ["kubectl.kubernetes.io/restartedAt"]) && object.?spec.?template.?metadata.?annotations.orValue({})[?key] != oldObject.?spec.?template.?metadata.?annotations.orValue({})[?key]) +
-      oldObject.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in ["kubectl.kubernetes.io/restartedAt"]) && !(key in object.?spec.?template.?metadata.?annotations.orValue({})))).map(key, "spec.template.metadata.annotations." + string(key))
+      (object.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in variables.writableTemplateAnnotations) && object.?spec.?template.?metadata.?annotations.orValue({})[?key] != oldObject.?spec.?template.?metadata.?annotations.orValue({})[?key]) +
+      oldObject.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in variables.writableTemplateAnnotations) && !(key in object.?spec.?template.?metadata.?annotations.orValue({})))).map(key, "spec.template.metadata.annotations." + string(key))
   - name: changed
     expression: |-
       variables.changedAroundSpec +
       (request.resource.resource == "rollouts" ? variables.changedBesideRestartAt : variables.changedBesideRestartedAt)
+  - name: changedBesideAnnotations
+    expression: variables.changed.filter(field, !field.contains("metadata.annotations."))
+  # It does not help to allow an annotation while another field changes too. Maps have no order, and min() names the same field on every try.
+  - name: reportedField
+    expression: |-
+      size(variables.changedBesideAnnotations) > 0 ? variables.changedBesideAnnotations.min() : variables.changed.min()
+  - name: remedy
+    expression: |-
+      size(variables.changedBesideAnnotations) > 0 ? "exclude that account from the webhook, or set the chart value admissionPolicy=Warn" :
+      "list the annotation or its prefix in the chart value " +
+      (variables.reportedField.startsWith("spec.") ? "admissionPolicyTemplateAnnotations" : "admissionPolicyAnnotations") +
+      (size(variables.changed) > 1 ? " (the write changes " + string(size(variables.changed)) + " such annotations)" : "")
   validations:
   - expression: size(variables.changed) == 0
     reason: Forbidden
-    message: KICK's service account may only restart workloads, but this write changes another field. If a mutating webhook makes that change, list an annotation in the chart value admissionPolicyAnnotations, or else set admissionPolicy=Warn.
-    # Maps have no order. min() names the same field on every try.
+    # KICK and its plugin recognize this denial by its first words.
+    message: >-
+      KICK's service account may only restart workloads, but this write changes another field.
+      If a mutating webhook makes that change, an administrator can exclude that account from the webhook, or set the chart value admissionPolicy=Warn.
     messageExpression: >-
-      "KICK's service account may only restart workloads, but this write changes " + variables.changed.min() + ". If a mutating webhook makes that change, list an annotation in the chart value admissionPolicyAnnotations, or else set admissionPolicy=Warn."
+      "KICK's service account may only restart workloads, but this write changes " + variables.reportedField +
+      ". If a mutating webhook makes that change, an administrator can " + variables.remedy + "."
 
 ---
 # Source: kick/templates/admissionpolicy.yaml

@@ -342,7 +342,7 @@ func (r *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest,
 		r.gathering.RecordRestart(step.Stamp, now)
 		return r.advance(ctx, saved)
 	case isDenied(err):
-		message := "the restart was rejected, and KICK retries it every minute: " + err.Error()
+		message := workload.DescribeDenial(target.Key, step.Stamp, err)
 		r.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: message, Until: r.Clock.Now().Add(denialRetryInterval)}
 		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeDenied)
 		return ctrl.Result{RequeueAfter: time.Millisecond}, nil

@@ -31,6 +31,7 @@ var effects = map[string]struct{ values, upon string }{
 	"serviceAccount.annotations":             {values: `serviceAccount: {annotations: {a: b}}`},
 	"admissionPolicy":                        {values: `admissionPolicy: Warn`},
 	"admissionPolicyAnnotations":             {values: `admissionPolicyAnnotations: [example.com/]`},
+	"admissionPolicyTemplateAnnotations":     {values: `admissionPolicyTemplateAnnotations: [example.com/]`},
 	"userRoles.clusterPolicyReaders":         {values: `userRoles: {clusterPolicyReaders: [staff]}`},
 	"userRoles.create":                       {values: `userRoles: {create: false}`},
 	"crds.enabled":                           {values: `crds: {enabled: false}`},

@@ -4,20 +4,15 @@ package integration
 
 import (
 	"context"
-	"encoding/json"
-	"encoding/pem"
 	"fmt"
-	"net/http/httptest"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
@@ -157,9 +152,9 @@ var _ = Describe("KICK's service account", func() {
 
 	It("cannot restart a workload that an injector edits, and the request names the value that allows it", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
-		other := statefulSet(namespace, "other")
+		other := statefulSet(newNamespace(ctx), "other")
 		create(ctx, other)
-		injectOnUpdate(ctx, namespace)
+		injectOnUpdate(ctx, namespace, inEveryUpdate, addPodLabel)
 		restart := func() error { return as(kickUser).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll) }
 		Eventually(restart).WithContext(ctx).Should(deniedForChanging("spec.template.metadata.labels"))
 		rewrite(ctx, source, "2")
@@ -174,6 +169,7 @@ var _ = Describe("KICK's service account", func() {
 		annotate := func(name string) error {
 			return dryRunAsKick(ctx, other, `{"metadata":{"annotations":{"`+name+`":"x"}}}`)
 		}
+		Expect(annotate("b.example/seen")).To(MatchError(HaveSuffix("in the chart value admissionPolicyAnnotations.")))
 		configureKick(ctx, "admissionPolicyAnnotations={a.example/,b.example/seen}")
 		Eventually(annotate).WithContext(ctx).WithArguments("a.example/any").Should(Succeed())
 		Expect(annotate("b.example/seen")).To(Succeed())
@@ -192,27 +188,3 @@ var _ = Describe("KICK's service account", func() {
 		Expect(k8s.Delete(ctx, w)).To(Succeed()) // Otherwise its request stays stalled until KICK's next try.
 	}, NodeTimeout(pollTimeout*2))
 })
-
-// injectOnUpdate registers a mutating webhook that adds a Pod label at every update of a Deployment in a namespace.
-func injectOnUpdate(ctx context.Context, namespace string) {
-	GinkgoHelper()
-	response := admission.Allowed("")
-	const patch = `[{"op":"add","path":"/spec/template/metadata/labels/injected","value":"true"}]`
-	Expect(json.Unmarshal([]byte(patch), &response.Patches)).To(Succeed())
-	inject := func(context.Context, admission.Request) admission.Response { return response }
-	server := httptest.NewTLSServer(&admission.Webhook{Handler: admission.HandlerFunc(inject)})
-	DeferCleanup(server.Close)
-	injector := &admissionv1.MutatingWebhookConfiguration{ObjectMeta: metadata("", namespace), Webhooks: []admissionv1.MutatingWebhook{{
-		Name: "injector.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(admissionv1.SideEffectClassNone),
-		ClientConfig: admissionv1.WebhookClientConfig{
-			URL: &server.URL, CABundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
-		},
-		NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: namespace}},
-		Rules: []admissionv1.RuleWithOperations{{
-			Operations: []admissionv1.OperationType{admissionv1.Update},
-			Rule:       admissionv1.Rule{APIGroups: []string{"apps"}, APIVersions: []string{"v1"}, Resources: []string{"deployments"}},
-		}},
-	}}}
-	create(ctx, injector)
-	DeferCleanup(func(ctx SpecContext) { Expect(k8s.Delete(ctx, injector)).To(Succeed()) })
-}

@@ -27,6 +27,16 @@ CEL for the paths of the changed fields in one part of the object. Takes the par
 {{- end -}}
 
 {{/*
+CEL for the keys of the old and new annotations that a list names. Takes the path of the metadata, and the list as CEL.
+A name that ends in a slash stands for all annotations with that prefix.
+*/}}
+{{- define "kick.annotationsNamed" -}}
+{{- $keys := printf ".?%s.?annotations.orValue({}).map(key, string(key))" (replace "." ".?" (first .)) -}}
+(object{{ $keys }} + oldObject{{ $keys }})
+.filter(key, {{ last . }}.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
+{{- end -}}
+
+{{/*
 A policy's binding, and the policy up to its rules. Takes the context and the suffix of the name.
 */}}
 {{- define "kick.admissionPolicyHead" -}}

@@ -4,7 +4,7 @@ The rules match every API version. That also turns off the type check, which wou
 The defaults within matchConstraints are written out, so that a GitOps tool sees no drift.
 */ -}}
 {{- if ne (include "kick.admissionPolicy" .) "None" }}
-{{- $remedy := "If a mutating webhook makes that change, list an annotation in the chart value admissionPolicyAnnotations, or else set admissionPolicy=Warn." }}
+{{- $remedy := "exclude that account from the webhook, or set the chart value admissionPolicy=Warn" }}
 {{- $own := list "kick.dev/displaced-stamps" "kick.dev/redirected-restart" "deprecated.daemonset.template.generation" }}
 ---
 {{ include "kick.admissionPolicyHead" (list . "workloads") }}
@@ -16,11 +16,15 @@ The defaults within matchConstraints are written out, so that a GitOps tool sees
   # The API server itself raises a DaemonSet's template generation, and ignores a value that a client writes.
   - name: writableNames
     expression: {{ concat $own (list "autopilot.gke.io/") (default list .Values.admissionPolicyAnnotations) | toJson | quote }}
-  # A name that ends in a slash stands for all annotations with that prefix.
   - name: writableAnnotations
     expression: |-
-      (object.metadata.?annotations.orValue({}).map(key, string(key)) + oldObject.metadata.?annotations.orValue({}).map(key, string(key)))
-      .filter(key, variables.writableNames.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
+      {{- include "kick.annotationsNamed" (list "metadata" "variables.writableNames") | nindent 6 }}
+  # These do not apply to an Argo Rollout, where a change of the Pod template starts a release.
+  - name: writableTemplateNames
+    expression: {{ prepend (default list .Values.admissionPolicyTemplateAnnotations) "kubectl.kubernetes.io/restartedAt" | toJson | quote }}
+  - name: writableTemplateAnnotations
+    expression: |-
+      {{- include "kick.annotationsNamed" (list "spec.template.metadata" "variables.writableTemplateNames") | nindent 6 }}
   - name: changedAroundSpec
     expression: |-
       {{- include "kick.changedFields" (list "" `["metadata", "spec"]`) | nindent 6 }} +
@@ -35,18 +39,33 @@ The defaults within matchConstraints are written out, so that a GitOps tool sees
       {{- include "kick.changedFields" (list "spec.template" `["metadata", "spec"]`) | nindent 6 }} +
       {{- include "kick.changedFields" (list "spec.template.spec" "[]") | nindent 6 }} +
       {{- include "kick.changedFields" (list "spec.template.metadata" `["annotations"]`) | nindent 6 }} +
-      {{- include "kick.changedFields" (list "spec.template.metadata.annotations" `["kubectl.kubernetes.io/restartedAt"]`) | nindent 6 }}
+      {{- include "kick.changedFields" (list "spec.template.metadata.annotations" "variables.writableTemplateAnnotations") | nindent 6 }}
   - name: changed
     expression: |-
       variables.changedAroundSpec +
       (request.resource.resource == "rollouts" ? variables.changedBesideRestartAt : variables.changedBesideRestartedAt)
+  - name: changedBesideAnnotations
+    expression: variables.changed.filter(field, !field.contains("metadata.annotations."))
+  # It does not help to allow an annotation while another field changes too. Maps have no order, and min() names the same field on every try.
+  - name: reportedField
+    expression: |-
+      size(variables.changedBesideAnnotations) > 0 ? variables.changedBesideAnnotations.min() : variables.changed.min()
+  - name: remedy
+    expression: |-
+      size(variables.changedBesideAnnotations) > 0 ? {{ quote $remedy }} :
+      "list the annotation or its prefix in the chart value " +
+      (variables.reportedField.startsWith("spec.") ? "admissionPolicyTemplateAnnotations" : "admissionPolicyAnnotations") +
+      (size(variables.changed) > 1 ? " (the write changes " + string(size(variables.changed)) + " such annotations)" : "")
   validations:
   - expression: size(variables.changed) == 0
     reason: Forbidden
-    message: KICK's service account may only restart workloads, but this write changes another field. {{ $remedy }}
-    # Maps have no order. min() names the same field on every try.
+    # KICK and its plugin recognize this denial by its first words.
+    message: >-
+      KICK's service account may only restart workloads, but this write changes another field.
+      If a mutating webhook makes that change, an administrator can {{ $remedy }}.
     messageExpression: >-
-      "KICK's service account may only restart workloads, but this write changes " + variables.changed.min() + ". {{ $remedy }}"
+      "KICK's service account may only restart workloads, but this write changes " + variables.reportedField +
+      ". If a mutating webhook makes that change, an administrator can " + variables.remedy + "."
 ---
 {{ include "kick.admissionPolicyHead" (list . "secrets") }}
     namespaceSelector:

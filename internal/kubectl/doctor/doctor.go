@@ -97,6 +97,7 @@ func Run(ctx context.Context, in Input) []Result {
 		{"GitOps", checkGitOps},
 		{"Integrations", checkIntegrations},
 		{"Policies", checkPolicies},
+		{"Restarts", checkRestarts},
 		{"Manifests", checkManifests},
 		{"Other tools", checkOtherTools},
 		{"Requests", checkRequests},

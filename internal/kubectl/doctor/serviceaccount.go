@@ -14,7 +14,7 @@ import (
 
 // checkServiceAccount makes dry runs as KICK's service account: writes that the chart's ValidatingAdmissionPolicies must refuse.
 func checkServiceAccount(ctx context.Context, c *checker) {
-	account := c.serviceAccountClient(ctx)
+	account := c.serviceAccountClient(ctx, "whether an admission policy restricts KICK's service account")
 	if account == nil {
 		return
 	}
@@ -57,9 +57,9 @@ func checkServiceAccount(ctx context.Context, c *checker) {
 	}
 }
 
-// serviceAccountClient returns a client that makes dry runs as KICK's service account. It returns nil after recording why there is none.
-func (c *checker) serviceAccountClient(ctx context.Context) client.Client {
-	const subject = "whether an admission policy restricts KICK's service account"
+// serviceAccountClient returns a client that makes dry runs as KICK's service account. It returns nil after recording why the subject
+// cannot be checked.
+func (c *checker) serviceAccountClient(ctx context.Context, subject string) client.Client {
 	if c.manager == nil {
 		c.report(Skipped, "", "cannot check %s: the check needs KICK's Deployment", subject)
 		return nil
