@@ -17,8 +17,8 @@ var (
 	ownKey = regexp.MustCompile(`(?:[a-z]+\.)*kick\.dev/(?:[\w.-]*\w)?`)
 	// anyKey matches a string that is one key with a domain.
 	anyKey = regexp.MustCompile(`^(?:[a-z0-9-]+\.)+(?:io|com|sh|dev)/(?:[a-z][\w.-]*)?$`)
-	// notAKey matches API versions, API paths and examples.
-	notAKey = regexp.MustCompile(`/v\d\w*$|^example\.com/|^kick\.dev/$`)
+	// notAKey matches API versions, API paths, versioned Secret types and examples.
+	notAKey = regexp.MustCompile(`[/.]v\d\w*$|^example\.com/|^kick\.dev/$`)
 )
 
 // inspect visits every node of the code outside of imports.
