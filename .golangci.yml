@@ -119,6 +119,7 @@ linters:
           - k8s.io/apimachinery/pkg/util/resourceversion
           - k8s.io/apimachinery/pkg/util/sets
           - k8s.io/apimachinery/pkg/util/validation
+          - k8s.io/apimachinery/pkg/util/version
           - k8s.io/utils/ptr
         cluster:
           files:

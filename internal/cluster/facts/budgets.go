@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/go-logr/logr"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -58,8 +59,21 @@ func (g *Gathering) readBudgetPods(ctx context.Context) (err error) {
 			if budget.Pods, err = g.inspection.PodsOfBudget(ctx, *budget); err != nil {
 				return err
 			}
+			g.readServerVersion(ctx)
 		}
 	}
 	g.Facts.Budgets.PodsListed = true
 	return nil
+}
+
+// readServerVersion reads the version for each decision that depends on it, because a cluster can be upgraded or rolled back while KICK
+// runs. A failure leaves the version unknown, so the budget applies in full until the next check.
+func (g *Gathering) readServerVersion(ctx context.Context) {
+	if g.Facts.Rollout.GatedMinAvailable == 0 || g.Resolver.ServerVersion == nil {
+		return
+	}
+	var err error
+	if g.Facts.Budgets.ServerVersion, err = g.Resolver.ServerVersion(ctx); err != nil {
+		logr.FromContextOrDiscard(ctx).Error(err, "Assuming that the StatefulSet controller ignores maxUnavailable")
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -31,6 +32,8 @@ type Resolver struct {
 	Sources   *source.Reader
 	Records   Records
 	Budgets   Budgets
+	// ServerVersion asks for the version of Kubernetes. If it is nil, the version is unknown.
+	ServerVersion func(context.Context) (*version.Version, error)
 	// Trials serves the results of the canaries in a namespace. It is nil for a caller that cannot read the ledger.
 	Trials func(namespace string) canary.Trials
 	// OwnNamespace is KICK's own namespace, which no policy manages.

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/version"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/canary"
@@ -190,6 +192,8 @@ type Budgets struct {
 	Matching []disruption.Budget
 	// PodsListed is true once NeedBudgetPods is supplied.
 	PodsListed bool
+	// ServerVersion is the version of Kubernetes, nil if unknown. It is read with the Pods, if the rollout depends on it.
+	ServerVersion *version.Version
 	// Forbidden is true if the budgets may not be listed.
 	Forbidden bool
 }

@@ -53,7 +53,8 @@ func (r restart) gateInput() gate.Input {
 		input.ReportedGate = r.before.Gate
 	}
 	if facts.Budgets.PodsListed {
-		input.BudgetMessage = disruption.Check(facts.Budgets.Matching, r.facts.Rollout, r.ChangesToDeliver.NewestFirst())
+		state := r.facts.Rollout.OnServer(facts.Budgets.ServerVersion)
+		input.BudgetMessage = disruption.Check(facts.Budgets.Matching, state, r.ChangesToDeliver.NewestFirst())
 	}
 	if r.RenewsCertificate {
 		input.CertificateExpiresAt = r.Certificate.EndsAt.Time

@@ -40,6 +40,8 @@ type State struct {
 	Surges   bool
 	// MinAvailable is how many ready Pods a rollout keeps. The rollout deletes a ready Pod only while more than this number are ready.
 	MinAvailable int32
+	// GatedMinAvailable is a higher MinAvailable that only some versions of Kubernetes keep to, zero for none. See OnServer.
+	GatedMinAvailable int32
 	// OnlyMissingPods is true if an incomplete workload has available Pods and no Pod to replace. It only lacks Pods, as after scaling up.
 	OnlyMissingPods bool
 	// ParallelPods is true for a StatefulSet with the Parallel policy. Its rollout can replace a Pod while others are not ready.

@@ -6,6 +6,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -23,12 +24,11 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	desired := state.Replicas
 	toUpdate := max(0, desired-partition(set))
 	state.AllBelowPartition = state.Partitioned && toUpdate == 0
-	switch rolling := set.Spec.UpdateStrategy.RollingUpdate; {
+	switch {
 	case state.OnDelete, toUpdate == 0:
 		state.MinAvailable = desired
-	case state.ParallelPods && rolling != nil && rolling.MaxUnavailable != nil:
-		// The API server stores this field only if its controller obeys it. Otherwise a ready Pod is replaced even while others are down.
-		state.MinAvailable = max(0, desired-max(1, scaledValue(rolling.MaxUnavailable, intstr.FromInt32(1), desired, false)))
+	case state.ParallelPods:
+		state.GatedMinAvailable = parallelMinAvailable(set.Spec.UpdateStrategy, desired)
 	}
 	switch {
 	case status.ObservedGeneration < set.Generation:
@@ -55,6 +55,33 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	state.Missing = max(0, toUpdate-status.UpdatedReplicas, desired-status.ReadyReplicas)
 	state.OnlyMissingPods = state.Available && state.Progress.Remaining == 0
 	return state
+}
+
+// parallelMinAvailable is how many ready Pods a rollout with the Parallel policy keeps, if the controller obeys maxUnavailable.
+func parallelMinAvailable(strategy appsv1.StatefulSetUpdateStrategy, desired int32) int32 {
+	switch rolling := strategy.RollingUpdate; {
+	case strategy.Type == appsv1.RecreateStatefulSetStrategyType:
+		return 0
+	case rolling == nil:
+		return desired - 1
+	case rolling.MaxUnavailable == nil: // The API server fills this field in, unless the feature is switched off.
+		return 0
+	default:
+		return max(0, desired-max(1, scaledValue(rolling.MaxUnavailable, intstr.FromInt32(1), desired, false)))
+	}
+}
+
+// maxUnavailableSince is the version of Kubernetes from which the feature gate MaxUnavailableStatefulSet is on by default. Without it, the
+// controller replaces a ready Pod even while others are down. A stored maxUnavailable proves nothing: 1.35.0 to 1.35.3 filled the field
+// in, and 1.35.4 switched the feature off again.
+var maxUnavailableSince = version.MajorMinor(1, 37)
+
+// OnServer returns the state with the MinAvailable that applies on a version of Kubernetes, which is nil if unknown.
+func (s State) OnServer(server *version.Version) State {
+	if server != nil && server.AtLeast(maxUnavailableSince) {
+		s.MinAvailable = max(s.MinAvailable, s.GatedMinAvailable)
+	}
+	return s
 }
 
 // waitsForUnreadyPods reports whether one unready Pod keeps the controller from deleting outdated Pods.

@@ -6,12 +6,14 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // ignoreStrategyFields leaves out the fields that do not depend on the progress of a rollout.
-var ignoreStrategyFields = cmpopts.IgnoreFields(rollout.State{}, "Replicas", "Surges", "MinAvailable", "OnlyMissingPods", "ParallelPods", "OrderedReady")
+var ignoreStrategyFields = cmpopts.IgnoreFields(rollout.State{},
+	"Replicas", "Surges", "MinAvailable", "GatedMinAvailable", "OnlyMissingPods", "ParallelPods", "OrderedReady")
 
 func TestOnlyARollingDeploymentKeepsItsOldPodsServing(t *testing.T) {
 	recreate := func(d *appsv1.Deployment) { d.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType }
@@ -64,5 +66,36 @@ func TestAnUnreadyPodDoesNotBlockAStatefulSetThatRecreatesItsPods(t *testing.T) 
 	}))
 	if state.OrderedReady || state.MinAvailable != 0 || state.Message != "2 of 3 replicas are ready" {
 		t.Errorf("got %+v", state)
+	}
+}
+
+func TestAParallelStatefulSetKeepsToMaxUnavailableFrom137On(t *testing.T) {
+	type strategy = appsv1.StatefulSetUpdateStrategy
+	stored := func(pods string) strategy {
+		return strategy{RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{MaxUnavailable: new(intstr.Parse(pods))}}
+	}
+	older := version.MajorMinor(1, 36)
+	newer := version.MajorMinor(1, 37)
+	for name, tc := range map[string]struct {
+		server   *version.Version
+		strategy strategy
+		want     int32
+	}{
+		"1.37":                        {newer, stored("1"), 2},
+		"1.36 ignores a stored value": {older, stored("1"), 0},
+		"an unknown version":          {nil, stored("1"), 0},
+		"a percentage rounds down":    {newer, stored("90%"), 1},
+		"the default is one":          {newer, strategy{Type: appsv1.RollingUpdateStatefulSetStrategyType}, 2},
+		"the feature is switched off": {newer, strategy{RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{}}, 0},
+		"Recreate":                    {newer, strategy{Type: appsv1.RecreateStatefulSetStrategyType}, 0},
+		"OnDelete":                    {newer, strategy{Type: appsv1.OnDeleteStatefulSetStrategyType}, 3},
+	} {
+		state := rollout.OfStatefulSet(statefulSet(func(set *appsv1.StatefulSet) {
+			set.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
+			set.Spec.UpdateStrategy = tc.strategy
+		}))
+		if got := state.OnServer(tc.server).MinAvailable; got != tc.want {
+			t.Errorf("%s: MinAvailable is %d, want %d", name, got, tc.want)
+		}
 	}
 }

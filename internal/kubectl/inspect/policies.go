@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -22,7 +23,7 @@ import (
 func NewResolver(c *connection.Cluster, installed *installation.Manager) *facts.Resolver {
 	return &facts.Resolver{
 		Cache: &policyReader{Reader: c.Client, installed: installed}, Sources: &source.Reader{Cache: c.Client, Live: c.Client},
-		Workloads: c.Workloads(), Budgets: budget.Reader{Client: c.Client},
+		Workloads: c.Workloads(), Budgets: budget.Reader{Client: c.Client}, ServerVersion: apiserver.VersionReader(c.Config),
 		OwnNamespace: c.KickNamespace, WatchedNamespaces: installed.Watched(),
 		WithoutSecrets: installed.WithoutSecrets(), SettingsUnknown: installed == nil,
 	}
