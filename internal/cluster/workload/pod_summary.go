@@ -18,38 +18,40 @@ import (
 
 // SummarizePods finds out what the rollout of the current revision waits for. It reads the nodes of the Pods that are not ready.
 func (i *Inspection) SummarizePods(ctx context.Context, current *rollout.Revision) (rollout.PodSummary, error) {
-	notReady, forbidden, err := i.notReadyNodes(ctx, rollout.NodesWithUnreadyPods(i.Pods))
+	nodes, forbidden, err := i.readNodes(ctx, rollout.NodesWithUnreadyPods(i.Pods))
+	notReady := map[string]bool{}
+	for name, node := range nodes {
+		notReady[name] = !slices.ContainsFunc(node.Status.Conditions, showsReady)
+	}
 	found := i.workload.RolloutState().SummarizePods(i.Pods, current, notReady)
 	found.NodesForbidden = forbidden
+	for j, pod := range found.Unready {
+		if node := nodes[pod.Identity]; node != nil {
+			found.Unready[j].NodeCreatedAt = node.CreationTimestamp.Time
+		}
+	}
 	return found, err
 }
 
-// notReadyNodes reports which of the nodes are not ready. If KICK has no permission to read nodes, forbidden says why.
-func (i *Inspection) notReadyNodes(ctx context.Context, names []string) (notReady map[string]bool, forbidden string, err error) {
-	notReady = map[string]bool{}
+// readNodes reads nodes by name. A node that is gone is empty. If KICK has no permission to read nodes, forbidden says why.
+func (i *Inspection) readNodes(ctx context.Context, names []string) (nodes map[string]*corev1.Node, forbidden string, err error) {
+	nodes = map[string]*corev1.Node{}
 	for _, name := range names {
 		if i.namespaced {
 			return nil, "KICK is limited to some namespaces and does not read nodes", nil
 		}
-		notReady[name], err = i.isNodeNotReady(ctx, name)
+		nodes[name] = &corev1.Node{}
+		err = client.IgnoreNotFound(i.live.Get(ctx, types.NamespacedName{Name: name}, nodes[name]))
 		if apierrors.IsForbidden(err) {
 			return nil, "the permission to get nodes is missing", nil
 		}
 		if err != nil {
-			return nil, "", err
+			return nil, "", fmt.Errorf("read node %s: %w", name, err)
 		}
 	}
-	return notReady, "", nil
+	return nodes, "", nil
 }
 
-// isNodeNotReady reports whether a node is not ready, or gone.
-func (i *Inspection) isNodeNotReady(ctx context.Context, name string) (bool, error) {
-	node := &corev1.Node{}
-	if err := client.IgnoreNotFound(i.live.Get(ctx, types.NamespacedName{Name: name}, node)); err != nil {
-		return false, fmt.Errorf("read node %s: %w", name, err)
-	}
-	ready := func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	}
-	return !slices.ContainsFunc(node.Status.Conditions, ready), nil
+func showsReady(c corev1.NodeCondition) bool {
+	return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 }

@@ -2,6 +2,8 @@ package workload_test
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,10 +28,12 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 		Spec:       appsv1.DaemonSetSpec{Selector: &metav1.LabelSelector{MatchLabels: labels}},
 		Status:     appsv1.DaemonSetStatus{DesiredNumberScheduled: 3},
 	}
+	podLabels := maps.Clone(labels)
+	podLabels[appsv1.ControllerRevisionHashLabelKey] = "log-1"
 	on := func(node string) *corev1.Pod {
 		return &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{
-				Namespace: "shop", Name: "log-" + node, Labels: labels,
+				Namespace: "shop", Name: "log-" + node, Labels: podLabels,
 				OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("DaemonSet"))},
 			},
 			Spec: corev1.PodSpec{NodeName: node},
@@ -37,7 +41,7 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 	}
 	node := func(name string, status corev1.ConditionStatus) *corev1.Node {
 		return &corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Name: name},
+			ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.Unix(1000, 0)},
 			Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: status}}},
 		}
 	}
@@ -74,6 +78,10 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 			}
 			if strings.Join(found.NotReadyNodes, " ") != tc.down || !strings.Contains(found.NodesForbidden, tc.unseen) || !found.OtherPodsMissing {
 				t.Errorf("%+v, want down %q, unseen %q", found, tc.down, tc.unseen)
+			}
+			knowsAge := slices.ContainsFunc(found.Unready, func(pod rollout.UnreadyPod) bool { return pod.NodeCreatedAt.Unix() == 1000 })
+			if knowsAge != (tc.unseen == "") {
+				t.Errorf("the age of a node is known: %t", knowsAge)
 			}
 			if tc.namespaced && requests > 0 {
 				t.Errorf("%d requests beyond the namespaces", requests)

@@ -48,7 +48,7 @@ func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *
 	in.RolloutFailed = facts.Rollout.FailedOn(facts.Revision)
 	in.NotReadyNodes = in.nodesWithMissingPods()
 	if len(in.NotReadyNodes) == 0 && in.concernsOwnRestart() {
-		in.UnrelatedNotReady = in.rollout().UnrelatedNotReadyPods(in.Restart.Before)
+		in.UnrelatedNotReady = in.unrelatedNotReadyPods()
 	}
 	in.RolloutDone = facts.Rollout.Complete || len(in.NotReadyNodes) > 0 || len(in.UnrelatedNotReady) > 0
 	return in.withSoak()
@@ -87,6 +87,21 @@ func (in *input) concernsOwnRestart() bool {
 		return len(in.reopeningChanges()) == 0
 	default:
 		return in.Stage.Executing()
+	}
+}
+
+// unrelatedNotReadyPods names the missing Pods, if KICK's own restart is responsible for none of them.
+func (in *input) unrelatedNotReadyPods() []string {
+	own := in.rollout()
+	switch names := own.UnrelatedNotReadyPods(in.Restart.Before); {
+	case len(names) > 0:
+		return names
+	case in.Restart.Soaking && in.facts.Policy.CanarySoak() > 0: // Each further Pod would start the soak again, with no deadline.
+		return nil
+	case in.Stage == requeststatus.Succeeded, own.OnlyTurnover(in.Progress.Record):
+		return own.StartingPods()
+	default:
+		return nil
 	}
 }
 

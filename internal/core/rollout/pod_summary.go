@@ -31,8 +31,14 @@ type PodSummary struct {
 	NodesForbidden string
 }
 
-// UnreadyPod is the name and the StableIdentity of a Pod that is not ready.
-type UnreadyPod struct{ Pod, Identity string }
+// UnreadyPod is a Pod that is not ready.
+type UnreadyPod struct {
+	// Pod is its name, and Identity its StableIdentity.
+	Pod, Identity string
+	CreatedAt     time.Time
+	// NodeCreatedAt is when the node of a DaemonSet's Pod joined the cluster, zero if unknown.
+	NodeCreatedAt time.Time
+}
 
 // BlockedOnlyByNodes reports whether the rollout would be complete if all nodes were ready.
 func (s *PodSummary) BlockedOnlyByNodes() bool {
@@ -77,7 +83,7 @@ func (s *PodSummary) addPod(pod *corev1.Pod, current *Revision) {
 	case !hasRevision(pod, current):
 		s.HasOldPods = true
 	case !IsPodReady(pod):
-		s.Unready = append(s.Unready, UnreadyPod{Pod: pod.Name, Identity: StableIdentity(pod)})
+		s.Unready = append(s.Unready, UnreadyPod{Pod: pod.Name, Identity: StableIdentity(pod), CreatedAt: pod.CreationTimestamp.Time})
 	}
 }
 

@@ -91,8 +91,9 @@ func TestSummarizePods(t *testing.T) {
 }
 
 func TestPodSummarySeparatesUnreadyNewPodsFromOldPods(t *testing.T) {
+	createdAt := podOnNode("a").CreationTimestamp.Time
 	for revision, want := range map[string]rollout.PodSummary{
-		"log-1": {HasOldPods: true}, "log-2": {Unready: []rollout.UnreadyPod{{Pod: "log-a"}}},
+		"log-1": {HasOldPods: true}, "log-2": {Unready: []rollout.UnreadyPod{{Pod: "log-a", CreatedAt: createdAt}}},
 	} {
 		got := rollout.State{}.SummarizePods([]corev1.Pod{podOnNode("a", controlledBy(revision), unready)}, &rollout.Revision{Name: "log-2"}, nil)
 		if got.HasOldPods != want.HasOldPods || !cmp.Equal(got.Unready, want.Unready) {

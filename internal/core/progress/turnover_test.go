@@ -1,0 +1,42 @@
+package progress
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+func TestARestartDoesNotWaitForPodsThatKeepComingAfterIt(t *testing.T) {
+	noLaterPodIsReady := func(r *Rollout) { r.Pods[1].CreatedAt = ago(time.Hour) }
+	for name, tc := range map[string]struct {
+		edit func(*Rollout)
+		done bool
+	}{
+		"a later Pod has become ready": {func(*Rollout) {}, true},
+		"one Pod was deleted":          {noLaterPodIsReady, false},
+		"its node is new": {func(r *Rollout) {
+			noLaterPodIsReady(r)
+			r.PodSummary.Unready[0].NodeCreatedAt = noon
+		}, true},
+		"a later Pod has overtaken it":   {func(r *Rollout) { r.PodSummary.Unready[0].CreatedAt = ago(40 * time.Second) }, false},
+		"the last replacement is recent": {func(r *Rollout) { r.Now = ago(time.Second) }, false},
+		"it crashes":                     {func(r *Rollout) { r.Pods[2].Failing = true }, false},
+		"another is between two crashes": {func(r *Rollout) { r.Pods[0].Health = freshness.Health{Restarted: true, StableSince: noon} }, false},
+		"an old Pod runs":                {func(r *Rollout) { r.PodSummary.HasOldPods = true }, false},
+		"the template has changed":       {func(r *Rollout) { r.Revision.Name = "web-3" }, false},
+		"a StatefulSet":                  {func(r *Rollout) { r.State.OrderedReady = true }, false},
+	} {
+		origin := rollout.PodOrigin{Controller: "web-2"}
+		r := newRollout(freshness.Pod{Origin: origin}, freshness.Pod{Origin: origin, CreatedAt: ago(30 * time.Second)},
+			notReadyPod("web-c", "web-2", freshness.Health{}))
+		r.State = rollout.State{Replicas: 3, Missing: 1, OnlyMissingPods: true}
+		r.PodSummary = rollout.PodSummary{Ready: 2, Unready: []rollout.UnreadyPod{{Pod: "web-c", CreatedAt: noon}}}
+		tc.edit(r)
+		record := newRecord("web-2", rollout.Progress{Updated: 3, Available: 2}, ago(time.Minute))
+		if done := r.OnlyTurnover(record) && len(r.StartingPods()) > 0; done != tc.done {
+			t.Errorf("%s: done is %t", name, done)
+		}
+	}
+}
