@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -108,6 +109,8 @@ type Cluster struct {
 	Budgets      facts.Budgets
 	Mounts       facts.Mounts
 	ArgoRollouts workload.ArgoRolloutStore
+	// ServerVersion asks for the version of Kubernetes. It may be nil.
+	ServerVersion func(context.Context) (*version.Version, error)
 	// PodWatcher reports when a terminating Pod is gone.
 	PodWatcher restarts.PodWatcher
 	Recorder   events.EventRecorder
@@ -160,7 +163,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	c := New(Cluster{
 		Client: writer, Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, PodWatcher: podWatcher,
 		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
-		Mounts: mounts, ArgoRollouts: argoRollouts,
+		Mounts: mounts, ArgoRollouts: argoRollouts, ServerVersion: apiserver.VersionReader(mgr.GetConfig()),
 	}, options)
 	mounts.Wanted = func(ctx context.Context) (bool, error) {
 		return c.policies.IntegrationRequested(ctx, "", integration.SecretsStoreCSI)
@@ -192,7 +195,7 @@ func New(cluster Cluster, options Options) *Controllers {
 	store := ledger.NewStore(cluster.Live, cluster.Client, options.Namespace)
 	resolver := &facts.Resolver{
 		Cache: cluster.Client, Records: store, Trials: store.Trials, Budgets: cluster.Budgets,
-		OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces,
+		OwnNamespace: options.Namespace, WatchedNamespaces: options.WatchNamespaces, ServerVersion: cluster.ServerVersion,
 		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live}, WithoutSecrets: options.WithoutSecrets,
 		Workloads: &workload.Client{
 			Cache: options.Workloads, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
