@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	authorizationv1 "k8s.io/api/authorization/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -27,5 +29,33 @@ func (w *requestWrite) validateProceed(ctx context.Context) field.ErrorList {
 			"user %q has no permission to %s kickrequests.%s in namespace %s; ask for the role kick-override",
 			w.writer.Username, verbOverride, v1alpha1.GroupVersion.Group, w.updated.Namespace)))
 	}
+	if len(errs) == 0 && proceed.NamesTrial() {
+		return w.validateFollowerProceed(ctx, path, proceed)
+	}
 	return errs
+}
+
+// validateFollowerProceed checks that the writer could make the same decision on the canary's request. That request may be gone, so the
+// permissions have to cover every request that the canary could have.
+func (w *requestWrite) validateFollowerProceed(ctx context.Context, path *field.Path, proceed *v1alpha1.Proceed) field.ErrorList {
+	namespace := w.updated.Namespace
+	remedy := "in namespace " + namespace + "; ask for a role without resourceNames, or set spec.proceed on the canary's KickRequest"
+	if proceed.AllNamespaces {
+		namespace = metav1.NamespaceAll
+		remedy = "of the cluster, which allNamespaces needs; ask a user with ClusterRoleBindings to kick-restart and kick-override"
+	}
+	may := func(verb string) bool {
+		return w.allowed(ctx, authorizationv1.ResourceAttributes{Resource: "kickrequests", Verb: verb, Namespace: namespace})
+	}
+	var missing string
+	switch {
+	case !may("patch") && !may("update"):
+		missing = "patch"
+	case proceed.Override && !may(verbOverride):
+		missing = verbOverride
+	default:
+		return nil
+	}
+	return field.ErrorList{field.Forbidden(path, fmt.Sprintf(
+		"user %q has no permission to %s all kickrequests.%s %s", w.writer.Username, missing, v1alpha1.GroupVersion.Group, remedy))}
 }

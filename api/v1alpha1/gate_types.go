@@ -2,6 +2,8 @@ package v1alpha1
 
 import (
 	"cmp"
+	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -53,12 +55,17 @@ type Gate struct {
 	//
 	// +optional
 	CanaryUID types.UID `json:"canaryUID,omitempty"`
+
+	// trial identifies the canary's restart, for spec.proceed.stamp. It is absent until that restart begins.
+	//
+	// +optional
+	Trial string `json:"trial,omitempty"`
 }
 
 // Proceed records a user's decision that other workloads should stop waiting for one restart of a canary.
 type Proceed struct {
-	// stamp identifies the canary's restart. Use the value of status.currentRollout.stamp, or of status.currentRollout.startedAt if stamp
-	// is empty. The decision does not apply to later restarts of the canary.
+	// stamp identifies the canary's restart. On a waiting workload, use status.gate.trial. On the canary, use
+	// status.currentRollout.stamp, or startedAt if stamp is empty. The decision does not apply to later restarts.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
@@ -90,7 +97,22 @@ type Proceed struct {
 	//
 	// +optional
 	ClusterOverride bool `json:"clusterOverride,omitempty"`
+
+	// allNamespaces must be true if the canary is in another namespace. You need "patch" and "override" on kickrequests cluster-wide.
+	//
+	// +optional
+	AllNamespaces bool `json:"allNamespaces,omitempty"`
 }
+
+const trialIDPrefix = "trial-"
+
+// TrialID names, in Gate and Proceed, the trials that began at the given time. It reveals neither the canary nor its namespace.
+func TrialID(startedAt time.Time) string {
+	return trialIDPrefix + startedAt.UTC().Format(metav1.RFC3339Micro)
+}
+
+// NamesTrial reports whether the decision is made on a waiting workload, and not on the canary.
+func (p *Proceed) NamesTrial() bool { return strings.HasPrefix(p.Stamp, trialIDPrefix) }
 
 // ID is the name of the rollout in Proceed.
 func (r *Rollout) ID() string { return cmp.Or(r.Stamp, r.StartedAt.UTC().Format(metav1.RFC3339Micro)) }

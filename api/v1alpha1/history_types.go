@@ -78,6 +78,11 @@ type RestartRecord struct {
 	// +optional
 	Served bool `json:"served,omitempty"`
 
+	// noTrial is true if the ledger has no canary result for the restart.
+	//
+	// +optional
+	NoTrial bool `json:"noTrial,omitempty"`
+
 	// failure is the beginning of the failure message. It is kept even if the restart succeeds later. For a superseded restart, it can
 	// describe the rollout that took over.
 	//

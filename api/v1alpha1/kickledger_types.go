@@ -283,11 +283,35 @@ type Trial struct {
 	// +optional
 	PassedAt metav1.MicroTime `json:"passedAt,omitzero"`
 
-	// proceed is a user's decision to go on without a success.
+	// superseded is true if the source changed again before the canary had passed.
+	//
+	// +optional
+	Superseded bool `json:"superseded,omitempty"`
+
+	// sharedBy lists the cluster policies under which other namespaces rely on the trial, even after its own namespace is deleted.
+	//
+	// +optional
+	// +listType=atomic
+	SharedBy []string `json:"sharedBy,omitempty"`
+
+	// local is true if no other namespace relies on the trial. Trials of older releases have neither local nor sharedBy.
+	//
+	// +optional
+	Local bool `json:"local,omitempty"`
+
+	// proceed is a user's decision to go on without a success, from the canary's KickRequest.
 	//
 	// +optional
 	Proceed *Proceed `json:"proceed,omitempty"`
+
+	// followerProceed is such a decision from the KickRequest of a waiting workload.
+	//
+	// +optional
+	FollowerProceed *Proceed `json:"followerProceed,omitempty"`
 }
+
+// HasProceed reports whether any user has decided to go on without a success.
+func (t *Trial) HasProceed() bool { return t.Proceed != nil || t.FollowerProceed != nil }
 
 // TrialResult is the state of a trial.
 type TrialResult string

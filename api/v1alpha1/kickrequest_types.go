@@ -23,7 +23,7 @@ type KickRequestSpec struct {
 	// +optional
 	Manual *ManualRestart `json:"manual,omitempty"`
 
-	// proceed lets the workloads that are waiting for this workload as their canary restart anyway. "kubectl kick proceed" sets this field.
+	// proceed lets the workloads that wait for a canary restart anyway. "kubectl kick proceed" sets this field.
 	//
 	// +optional
 	Proceed *Proceed `json:"proceed,omitempty"`

@@ -97,6 +97,9 @@ const (
 	// Do: Make sure that a canary namespace gets the content and has a workload that uses it, or override. Another change of this copy also
 	// ends the wait.
 	ReasonAwaitingCopy = "AwaitingCopy"
+	// ReasonCanarySuperseded (WaitingForGate): three times in a row, a source changed again before the canary had passed.
+	// Do: Change that source less often, ignore it, or shorten `restart.canarySoak`.
+	ReasonCanarySuperseded = "CanarySuperseded"
 	// ReasonCanaryFailed (WaitingForGate): the canary has failed, so this workload keeps its old Pods.
 	// Do: Fix the source or the canary. To continue without the canary, run the command in the message.
 	ReasonCanaryFailed = "CanaryFailed"

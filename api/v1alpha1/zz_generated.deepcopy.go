@@ -1294,8 +1294,18 @@ func (in *Trial) DeepCopyInto(out *Trial) {
 	in.Change.DeepCopyInto(&out.Change)
 	in.StartedAt.DeepCopyInto(&out.StartedAt)
 	in.PassedAt.DeepCopyInto(&out.PassedAt)
+	if in.SharedBy != nil {
+		in, out := &in.SharedBy, &out.SharedBy
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Proceed != nil {
 		in, out := &in.Proceed, &out.Proceed
+		*out = new(Proceed)
+		(*in).DeepCopyInto(*out)
+	}
+	if in.FollowerProceed != nil {
+		in, out := &in.FollowerProceed, &out.FollowerProceed
 		*out = new(Proceed)
 		(*in).DeepCopyInto(*out)
 	}

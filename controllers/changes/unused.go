@@ -36,16 +36,20 @@ func (c *Controller) deleteRecordIfUnused(ctx context.Context, key source.Key) (
 // blocksCopies reports whether a canary has failed with the source, and another namespace still has one of its versions.
 func (c *Controller) blocksCopies(key source.Key) bool {
 	record := c.Ledger.Get(key)
-	failed := func(trial v1alpha1.Trial) bool { return trial.Troubled && trial.Result != v1alpha1.TrialPassed }
-	if record == nil || !slices.ContainsFunc(c.Ledger.Trials(key.Namespace).Of(key.Source), failed) {
+	troubled := c.Ledger.Trials(key.Namespace).Of(key.Source).Where(func(trial v1alpha1.Trial) bool { return trial.Troubled })
+	if record == nil || len(troubled) == 0 {
 		return false
 	}
+	recovered := !slices.ContainsFunc(troubled, func(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed })
 	return slices.ContainsFunc(c.Ledger.Keys(), func(other source.Key) bool {
 		copied := c.Ledger.Get(other)
 		if other == key || other.Source != key.Source || copied == nil {
 			return false
 		}
-		_, had := record.LastPeriodWith(copied.Fingerprint)
+		period, had := record.LastPeriodWith(copied.Fingerprint)
+		if recovered { // It may have recovered only with a correction that the other namespace lacks.
+			return had && troubled.FailedDuring(period)
+		}
 		return had || slices.Equal(record.Fingerprint, copied.Fingerprint)
 	})
 }

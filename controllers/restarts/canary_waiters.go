@@ -54,7 +54,7 @@ func (w *canaryWaiters) remove(key workload.Key) []canary.Peer {
 
 // waitersToEnqueue is called at the end of a workload's reconcile, and lists the workloads that may be waiting for that workload. It lists
 // none if the workload still waits for the same canaries as before, because nothing has changed for the others.
-func (w *canaryWaiters) waitersToEnqueue(key workload.Key, before []canary.Peer) (waiting []workload.Key) {
+func (w *canaryWaiters) waitersToEnqueue(key workload.Key, before []canary.Peer) []workload.Key {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.clusterWide, key)
@@ -63,9 +63,20 @@ func (w *canaryWaiters) waitersToEnqueue(key workload.Key, before []canary.Peer)
 	} else if slices.Equal(before, w.awaited[key]) {
 		return nil
 	}
-	isThisWorkload := func(c canary.Peer) bool { return c.ID == key.ID() }
+	return w.waitersOfLocked(key.ID())
+}
+
+// waitersOf lists the workloads that may be waiting for a canary.
+func (w *canaryWaiters) waitersOf(id canary.ID) []workload.Key {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.waitersOfLocked(id)
+}
+
+func (w *canaryWaiters) waitersOfLocked(id canary.ID) (waiting []workload.Key) {
+	isThisWorkload := func(c canary.Peer) bool { return c.ID == id }
 	for waiterKey, canaries := range w.awaited {
-		mayBePeer := waiterKey.Namespace == key.Namespace || w.clusterWide[waiterKey]
+		mayBePeer := waiterKey.Namespace == id.Namespace || w.clusterWide[waiterKey]
 		choosing := canaries == nil && mayBePeer
 		if choosing || slices.ContainsFunc(canaries, isThisWorkload) {
 			waiting = append(waiting, waiterKey)

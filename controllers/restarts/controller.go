@@ -224,6 +224,9 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		r.canaryWaiters.set(key, step.AwaitedCanaries)
 		step.RecheckAt = timeutil.Earliest(step.RecheckAt, r.gathering.PeerRotationDeadline)
 	}
+	if err := r.skipCanaries(ctx, step.SkippedCanaries); err != nil {
+		return ctrl.Result{}, err
+	}
 	if step.WatchPod != "" {
 		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.WatchPod}
 		r.PodWatcher.Watch(ctx, pod, r.gathering.PodsVersion(), func() { r.Enqueue(key) })
@@ -281,6 +284,7 @@ func (r *reconciliation) gather(ctx context.Context, kickRequest *v1alpha1.KickR
 func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
 	g := r.gathering
 	g.Requests = r.peerRequest
+	g.TrialNamespaces = r.Ledger.TrialNamespaces
 	g.CheckConcurrency = func(context.Context) (string, error) {
 		if g.Facts.Rollout.Complete || !r.holdByStored(&kickRequest.Status).PassesOn {
 			return r.limiter.acquireAnew(g.Workload.Key, step.Claim), nil

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/trial"
 )
@@ -21,6 +22,20 @@ func (r *reconciliation) storeTrials(ctx context.Context, own canary.Trials) err
 	return r.Ledger.UpdateTrials(ctx, gathered.Namespace, func(all canary.Trials) canary.Trials {
 		return trial.Replace(all, r.gathering.Workload.Key.ID(), own)
 	})
+}
+
+// skipCanaries stores the request's spec.proceed in the trials of some canaries, and wakes all workloads that wait for them.
+func (r *reconciliation) skipCanaries(ctx context.Context, canaries []canary.Peer) error {
+	for _, peer := range canaries {
+		err := r.Ledger.UpdateTrials(ctx, peer.Namespace, func(all canary.Trials) canary.Trials {
+			return trial.Skip(all, peer, r.gathering.Facts.Proceed)
+		})
+		if err != nil {
+			return err
+		}
+		r.EnqueueWith(queue.Normal, canaryWaiterDelay, r.canaryWaiters.waitersOf(peer.ID)...)
+	}
+	return nil
 }
 
 // migrateTrials runs before a leader decides anything, so that the canaries of an older release keep blocking their followers.

@@ -104,6 +104,7 @@ var checks = map[gate.CheckName]check{
 	gate.CheckCanary: {"A [canary](canaries.md) has not succeeded with the change yet.", []example{
 		blocks(v1alpha1.ReasonAwaitingCanary, withCanary(canary.Peer{State: canary.Restarting})),
 		blocks(v1alpha1.ReasonAwaitingCopy, withCanary(canary.Peer{State: canary.CopyOutdated})),
+		blocks(v1alpha1.ReasonCanarySuperseded, withCanary(canary.Peer{State: canary.Restarting, SupersededBy: "secret/token"})),
 		blocks(v1alpha1.ReasonCanaryFailed, withCanary(canary.Peer{State: canary.Failed})),
 	}},
 	"concurrency": {"The concurrency limit of a policy, a PodDisruptionBudget or the cluster is reached.", []example{

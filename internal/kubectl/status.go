@@ -327,7 +327,7 @@ func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 		return canaryName + " recovers, or the change is fixed"
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
 		return canaryName + " gets the change"
-	case gate.Reason == v1alpha1.ReasonAwaitingCanary:
+	case gate.Reason == v1alpha1.ReasonAwaitingCanary, gate.Reason == v1alpha1.ReasonCanarySuperseded:
 		return canaryName + " succeeds"
 	case clusterPolicy == "":
 		return cmp.Or(end, "-")

@@ -293,9 +293,9 @@ var adviceAboutCanaries = map[string]advice{
 			s.c.advance(10 * time.Minute)
 		},
 		remedies: remedies{
-			"that restart; fix secret/db": (*scenario).fixSecret,
-			"fix the canary":              (*scenario).fixCanary,
-			"kubectl kick restart -n shop deployment/web --override": (*scenario).askForOverride,
+			"is blocked; fix secret/db":                   (*scenario).fixSecret,
+			"fix the canary":                              (*scenario).fixCanary,
+			"kubectl kick proceed -n shop deployment/web": func(s *scenario) { s.w.proceedWith(v1alpha1.Proceed{}) },
 		},
 	},
 	"only the canary's copy is fixed": {

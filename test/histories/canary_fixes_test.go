@@ -72,6 +72,21 @@ func TestCanaryThatRecoversWithAFixDoesNotPassTheBadContent(t *testing.T) {
 	}
 }
 
+// proceedAsFollower does what an administrator's kubectl kick proceed --override writes to a workload that waits for a trial.
+func (w *workload) proceedAsFollower() {
+	w.proceedWith(v1alpha1.Proceed{Override: true, ClusterOverride: true, AllNamespaces: true})
+}
+
+// proceedWith writes a decision to a workload that waits for a trial.
+func (w *workload) proceedWith(decision v1alpha1.Proceed) {
+	r := w.c.objects.request(w.key).DeepCopy()
+	r.Generation++
+	decision.Stamp = r.Status.Gate.Trial
+	decision.RequestedBy = "alice"
+	r.Spec.Proceed = &decision
+	w.c.put(r)
+}
+
 func (w *workload) proceed() {
 	r := w.c.objects.request(w.key).DeepCopy()
 	r.Generation++

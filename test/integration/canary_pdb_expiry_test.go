@@ -123,9 +123,9 @@ var _ = Describe("A canary", coreSpec, func() {
 		expectRestarts(ctx, 0, b)
 
 		By("the advice of the message works")
-		_, refusal, _ := kick(ctx, "proceed", "-n", namespace, "deployment/b")
-		Expect(refusal).To(ContainSubstring("kubectl kick restart deployment/b --override"))
-		pluginOutput(ctx, "restart", "-n", namespace, "deployment/b", "--override")
+		Eventually(func() string { return existingRequest(ctx, b).Status.Ready().Message }).WithContext(ctx).
+			Should(HaveSuffix("kubectl kick proceed -n %s deployment/b", namespace))
+		pluginOutput(ctx, append(bindUserRole(ctx, namespace, "erin", "edit"), "proceed", "-n", namespace, "deployment/b")...)
 		expectRestarts(ctx, 1, b)
 	}, NodeTimeout(pollTimeout*2))
 

@@ -39,6 +39,7 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress}:    status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseInProgress}: status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget}:  status.InProgressStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanarySuperseded}:  status.FailedStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCopy}:      status.InProgressStatus,
 	{v1alpha1.PhaseExecuting, v1alpha1.ReasonSoaking}:                status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary}:    status.InProgressStatus,

@@ -204,8 +204,8 @@ var _ = Describe("A canary for copies", func() {
 		}
 		allWait(v1alpha1.ReasonCanaryFailed)
 		Expect(k8s.Delete(ctx, staging.web)).To(Succeed())
-		Eventually(func() string { return existingRequest(ctx, followers[0].web).Status.Ready().Message }).WithContext(ctx).
-			Should(ContainSubstring("no longer follows that restart"))
+		Eventually(func() *v1alpha1.Gate { return existingRequest(ctx, followers[0].web).Status.Gate }).WithContext(ctx).
+			Should(HaveField("CanaryUID", BeEmpty()))
 
 		By("a new workload starts with that content, and needs no restart")
 		deployed := deployment(staging.namespace, "deployed", envFromConfigMap("ca-bundle"))

@@ -65,8 +65,8 @@ func managerContainers(ctx context.Context, home string) string {
 }
 
 var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
-	It("lets no follower pass a canary that soaks or has failed, and neither does the way back", func(ctx SpecContext) {
-		home := installPrevious(ctx, "ef24040e")
+	DescribeTable("lets no follower pass a canary that soaks or has failed, and neither does the way back", func(ctx SpecContext, commit string) {
+		home := installPrevious(ctx, commit)
 		type pair struct{ canary, follower *appsv1.Deployment }
 		var pairs []pair
 		tryChange := func(fails bool) (p pair) {
@@ -114,7 +114,10 @@ var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
 		helm(ctx, "rollback", release, "1", "--namespace", home, "--force-conflicts")
 		Eventually(managerContainers).WithContext(ctx).WithArguments(home).ShouldNot(ContainSubstring(`"image":"` + image))
 		expectAllToWait()
-	}, NodeTimeout(pollTimeout*15))
+	},
+		Entry("from ef24040e, which stores no trials", "ef24040e", NodeTimeout(pollTimeout*15)),
+		Entry("from 809f8bce, whose trials name no policy", "809f8bce", NodeTimeout(pollTimeout*15)),
+	)
 
 	It("keeps the values, restarts nothing, and finishes a waiting restart", func(ctx SpecContext) {
 		home := installPrevious(ctx, "b716cea")

@@ -69,7 +69,27 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 	if copies.Own.Record == nil {
 		return workload.ErrWorkloadChanged // The cache does not show the namespace yet, or the source was just deleted.
 	}
+	copies.Former = g.formerCopies(copies.Policy, name, namespaces.Items)
 	return nil
+}
+
+// formerCopies finds in the ledger the trials of namespaces that no longer supply the canaries of a policy.
+func (g *Gathering) formerCopies(p policy.Policy, name sourceref.Source, namespaces []corev1.Namespace) (former []canary.Copy) {
+	existing := make(map[string]labels.Set, len(namespaces))
+	for i := range namespaces {
+		existing[namespaces[i].Name] = namespaces[i].Labels
+	}
+	for _, namespace := range g.TrialNamespaces() {
+		set, exists := existing[namespace]
+		if exists && p.SelectsNamespace(set) && p.IsCanaryNamespace(set) {
+			continue
+		}
+		trials := g.Resolver.trialsIn(namespace).Of(name).SharedBy(p.Name, exists)
+		if record := g.Resolver.Records.Get(source.Key{Namespace: namespace, Source: name}); record != nil && len(trials) > 0 {
+			former = append(former, canary.Copy{Record: record, SourceConsumers: canary.SourceConsumers{Namespace: namespace, Trials: trials}})
+		}
+	}
+	return former
 }
 
 // awaitReadOfCopy returns ErrWorkloadChanged if a copy in a canary namespace was written after KICK read it. Until then, the new content

@@ -64,6 +64,8 @@ type Gathering struct {
 	PeerRotationDeadline time.Time
 	// Requests serves the requests of other workloads, for NeedPeers.
 	Requests Requests
+	// TrialNamespaces lists the namespaces that have trials, including deleted ones. Only a gatherer that compares copies needs it.
+	TrialNamespaces func() []string
 	// CheckConcurrency answers NeedConcurrency with the limit that is reached, empty for none. The manager takes a slot, and the plugin
 	// only counts.
 	CheckConcurrency func(context.Context) (limitReached string, err error)

@@ -94,6 +94,7 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 			continue
 		}
 		peer := consumer.Peer()
+		peer.Trials = g.Resolver.trialsIn(key.Namespace).By(peer.ID)
 		peer.Reference = lookup.reference(consumer.Workload, key.Source)
 		var keys map[string]time.Time
 		peer.ChangedAt, keys = ChangeFor(consumer.Policy, peer.Reference, metadata, record)

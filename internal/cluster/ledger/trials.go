@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -27,6 +28,25 @@ type storedTrials struct {
 
 // Trials returns the trials of a namespace. The result must not be modified.
 func (s *Store) Trials(namespace string) canary.Trials { return s.storedTrials(namespace).trials }
+
+// TrialNamespaces lists, in order, the namespaces that may have trials.
+func (s *Store) TrialNamespaces() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Sorted(maps.Keys(s.trials))
+}
+
+// ReadTrials returns the stored trials by namespace. It needs the permission to list ledgers in KICK's own namespace.
+func ReadTrials(ctx context.Context, reader client.Reader, kickNamespace string) (map[string]canary.Trials, error) {
+	trials := map[string]canary.Trials{}
+	err := eachLedger(ctx, reader, kickNamespace, func(object *v1alpha1.KickLedger) {
+		trials[object.SourceNamespace] = append(trials[object.SourceNamespace], object.Trials...)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list the ledgers of namespace %s: %w", kickNamespace, err)
+	}
+	return trials, nil
+}
 
 func (s *Store) storedTrials(namespace string) storedTrials {
 	s.mu.Lock()

@@ -69,6 +69,12 @@ type Peer struct {
 	Crashing, CopyChangedAgain bool
 	// NoRequest is true if the workload has no request on which a user could run kubectl kick proceed.
 	NoRequest bool
+	// Proceed is the user's decision because of which it counts as Passed, nil for none.
+	Proceed *v1alpha1.Proceed
+	// SupersededBy names the source that keeps changing before its trials end, empty for none.
+	SupersededBy string
+	// Unhealthy is true if it lacks Pods for a reason of its own, so that its failure would say nothing about the change.
+	Unhealthy bool
 	// OnDelete is true if somebody has to delete its Pods. LastResort is true if it is the canary although it is Blocked.
 	OnDelete, LastResort bool
 	// Surges is true if old Pods keep serving until new Pods are ready.
@@ -89,7 +95,8 @@ func Choose(peers []Peer, n int) []Peer {
 			trueFirst(a.restarted(), b.restarted()), a.RestartedAt.Compare(b.RestartedAt), // A restarted canary stays the canary.
 			trueFirst(a.HasCanaryLabel, b.HasCanaryLabel),
 			trueFirst(a.State != Blocked, b.State != Blocked),
-			trueFirst(!a.OnDelete, !b.OnDelete), trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
+			trueFirst(!a.OnDelete, !b.OnDelete), trueFirst(!a.Unhealthy, !b.Unhealthy),
+			trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace))
 	})
 	return eligible[:min(n, len(eligible))]
@@ -167,6 +174,8 @@ type Assignment struct {
 	// WaitsFor are the canaries that have not passed, failed ones first. The first is the canary for the change of Source.
 	WaitsFor []Peer
 	Source   sourceref.Source
+	// passed are the canaries that the workload no longer waits for.
+	passed []Peer
 	// Incomplete is true if groups are left out, because the caller cannot compare copies or read the trials.
 	Incomplete bool
 }
@@ -219,6 +228,7 @@ func countNotStarted(peers []Peer) (n int) {
 func (a *Assignment) waitFor(canary Peer, source sourceref.Source) {
 	switch {
 	case canary.State == Passed:
+		a.passed = append(a.passed, canary)
 	case len(a.WaitsFor) == 0, canary.State == Failed && !a.Failed():
 		a.WaitsFor = slices.Insert(a.WaitsFor, 0, canary)
 		a.Source = source

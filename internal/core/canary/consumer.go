@@ -1,6 +1,7 @@
 package canary
 
 import (
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -24,6 +25,8 @@ type Consumer struct {
 	HelmInProgress bool
 	// Request is nil for a workload that needs no restart.
 	Request *v1alpha1.KickRequest
+	// Trials are its own trials, of all sources.
+	Trials Trials
 	// Reference is its use of the source, and ChangedAt the last change that counts for it.
 	Reference sourceref.Reference
 	ChangedAt time.Time
@@ -41,8 +44,17 @@ func (c *Consumer) asPeer(state State) Peer {
 	return Peer{
 		ID: c.ID, UID: c.UID, State: state, HasCanaryLabel: c.HasCanaryLabel,
 		NoRequest: c.Request == nil || c.Request.Status.CurrentRollout == nil,
-		OnDelete:  c.Rollout.OnDelete, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas,
+		OnDelete:  c.Rollout.OnDelete, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas, Unhealthy: c.unhealthy(),
 	}
+}
+
+// unhealthy reports whether the consumer lacks Pods, and no change that it has tried explains that. A canary that a change has broken keeps
+// its rank, so it gets the fix first, and a second bad value breaks no second workload. Trials of all sources count, because all groups
+// have to rank alike.
+func (c *Consumer) unhealthy() bool {
+	lacksPods := !c.Rollout.Available || c.Rollout.Failed || c.Rollout.Degraded()
+	unresolved := func(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed && !trial.HasProceed() }
+	return lacksPods && !slices.ContainsFunc(c.Trials, unresolved)
 }
 
 // peerOf says how far a consumer has come with a change.
@@ -51,6 +63,7 @@ func (p *Peers) peerOf(c candidate, source sourceref.Source, input Input) Peer {
 	change := freshness.Changes{source: c.changedAt}
 	peer := c.asPeer(NotAffected)
 	peer.WaitsForCanary = c.stage() == requeststatus.WaitingForCanary
+	peer.SupersededBy = c.Trials.supersededBy(input)
 	switch {
 	case len(c.trials) > 0:
 		return peer.withResult(c.trials, input)

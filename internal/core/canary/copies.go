@@ -21,6 +21,8 @@ type Copies struct {
 	// Own is the copy that the workload being checked uses. All includes Own.
 	Own Copy
 	All []Copy
+	// Former are the copies in namespaces that have supplied canaries, and were deleted or relabeled since. They have only their trials.
+	Former []Copy
 	// Forbidden is true if the contents cannot be compared. Own and All are then empty.
 	Forbidden bool
 }
@@ -46,8 +48,8 @@ func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, inp
 	}
 	candidates := c.candidates(at)
 	group.Peers = p.peersOf(candidates, source, input)
-	for _, other := range c.withOwnContent() {
-		group.Peers = append(group.Peers, other.lostCanaries(c.timeIn(other, at), input)...)
+	for _, other := range c.withOwnContent(slices.Concat(c.All, c.Former)) {
+		group.Peers = append(group.Peers, other.lostCanaries(sourcerecord.Span{Since: c.timeIn(other, at)}, input)...)
 	}
 	earlier, reverted := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 	earlierCanaries := c.earlierCanaries(input)
@@ -73,7 +75,7 @@ func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, inp
 
 // isCopied reports whether another copy has the own copy's content, or has had it. Any other content is the namespace's own change.
 func (c Copies) isCopied() bool {
-	return len(c.withOwnContent()) > 1 || slices.ContainsFunc(c.All, func(other Copy) bool {
+	return len(c.withOwnContent(c.All)) > 1 || slices.ContainsFunc(c.All, func(other Copy) bool {
 		_, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 		return had && other.Record != c.Own.Record
 	})
@@ -94,8 +96,8 @@ func (c Copies) blockedByConsumer() (blocked []ID) {
 	return blocked
 }
 
-func (c Copies) withOwnContent() []Copy {
-	return slices.DeleteFunc(slices.Clone(c.All), func(other Copy) bool {
+func (c Copies) withOwnContent(copies []Copy) []Copy {
+	return slices.DeleteFunc(slices.Clone(copies), func(other Copy) bool {
 		return !bytes.Equal(other.Record.Fingerprint, c.Own.Record.Fingerprint)
 	})
 }
@@ -112,7 +114,7 @@ func (c Copies) timeIn(other Copy, at time.Time) (changedAt time.Time) {
 
 // candidates lists the consumers of the copies that have the own copy's content.
 func (c Copies) candidates(at time.Time) (found []candidate) {
-	for _, other := range c.withOwnContent() {
+	for _, other := range c.withOwnContent(c.All) {
 		found = append(found, other.candidates(c.timeIn(other, at))...)
 	}
 	return found
@@ -121,12 +123,12 @@ func (c Copies) candidates(at time.Time) (found []candidate) {
 // earlierCanaries lists the workloads that tried the content before their copy changed again. A fix may reach the canary's copy an hour
 // before the other copies, and must not unblock the bad content that those copies still have. A success after the fix does not count.
 func (c Copies) earlierCanaries(input Input) (peers []Peer) {
-	for _, other := range c.All {
+	for _, other := range slices.Concat(c.All, c.Former) {
 		span, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 		if !had || bytes.Equal(other.Record.Fingerprint, c.Own.Record.Fingerprint) {
 			continue
 		}
-		peers = append(peers, other.lostCanaries(span.Since, input)...)
+		peers = append(peers, other.lostCanaries(span, input)...)
 		for _, consumer := range other.Consumers {
 			trials := other.Trials.By(consumer.ID).Since(span.Since)
 			verifies := consumer.HasCanaryLabel || other.Record.Keys.AffectedByChange(consumer.Reference, span.Since)
@@ -136,7 +138,8 @@ func (c Copies) earlierCanaries(input Input) (peers []Peer) {
 			peer := consumer.asPeer(Failed)
 			peer.RestartedAt = trials[0].StartedAt.Time
 			peer.CopyChangedAgain = true
-			if inTime := input.accepts(trials[0]) && trials[0].PassedAt.Time.Before(span.Until); inTime || input.hasProceed(trials[0]) {
+			peer.Proceed = input.proceedIn(trials[:1])
+			if trials[:1].passedBefore(span.Until) || peer.Proceed != nil {
 				peer.State = Passed
 			}
 			peers = append(peers, peer)

@@ -3,10 +3,8 @@ package canary
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
@@ -39,6 +37,8 @@ type Input struct {
 	ChangesToDeliver freshness.Changes
 	// OldestPodAt is when its oldest Pod was created.
 	OldestPodAt time.Time
+	// OpenedAt is when its request was opened.
+	OpenedAt time.Time
 	// Available is true if one of its Pods serves.
 	Available bool
 	// OverrideUnchecked is true if nothing checks the permission to override.
@@ -72,8 +72,9 @@ func (p *Peers) Assign(input Input) Assignment {
 				local.Policy = local.Policy.Filter(func(other policy.Policy) bool { return !isSharingPolicy(other) })
 			}
 			for _, consumers := range shared.consumerSets(local) {
+				lost := consumers.lostCanaries(sourcerecord.Span{Since: at}, local)
 				groups = append(groups, Group{
-					Source: source, Peers: append(p.peersOf(consumers.candidates(at), source, local), consumers.lostCanaries(at, local)...),
+					Source: source, Peers: append(p.peersOf(consumers.candidates(at), source, local), lost...),
 					Required: local.Policy.CanariesToPass(), MaxConcurrent: local.Policy.Canaries(),
 				})
 			}
@@ -188,36 +189,4 @@ func awaitedAndStale(candidates []candidate, source sourceref.Source) (found []C
 		}
 	}
 	return found
-}
-
-// Bypasses lists the canaries of a restart's changes that a user has bypassed with kubectl kick proceed.
-func (p *Peers) Bypasses(input Input) (bypasses []v1alpha1.CanaryPassage) {
-	if p == nil {
-		return nil
-	}
-	for _, source := range input.ChangesToDeliver.NewestFirst() {
-		candidates := p.BySource[source].candidates(input.ChangesToDeliver[source])
-		for _, copies := range p.Copies[source] {
-			candidates = append(candidates, copies.candidates(input.ChangesToDeliver[source])...)
-		}
-		for _, c := range candidates {
-			i := slices.IndexFunc(c.trials, func(trial v1alpha1.Trial) bool {
-				return trial.Result != v1alpha1.TrialPassed && input.hasProceed(trial)
-			})
-			if c.ID == p.Self || i < 0 {
-				continue
-			}
-			proceed := c.trials[i].Proceed
-			override := proceed.Override && !input.OverrideUnchecked
-			bypass := v1alpha1.CanaryPassage{Canary: c.String(), RequestedBy: proceed.RequestedBy, Override: override}
-			if c.Namespace != p.Self.Namespace {
-				bypass.Canary = "in another namespace"
-			}
-			if !slices.Contains(bypasses, bypass) {
-				bypasses = append(bypasses, bypass)
-			}
-		}
-	}
-	slices.SortFunc(bypasses, func(a, b v1alpha1.CanaryPassage) int { return strings.Compare(a.Canary, b.Canary) })
-	return bypasses
 }

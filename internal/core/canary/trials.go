@@ -5,15 +5,24 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
+
+// supersededLimit is how many superseded trials in a row show that a source keeps changing. Fewer may be corrections of a mistake.
+const supersededLimit = 3
 
 // Trials are stored results of canaries in one namespace, in the order of their starts. Package trial says how each comes about.
 type Trials []v1alpha1.Trial
 
 // Where returns a new list with the trials that match.
-func (t Trials) Where(matches func(v1alpha1.Trial) bool) Trials {
-	return slices.DeleteFunc(slices.Clone(t), func(trial v1alpha1.Trial) bool { return !matches(trial) })
+func (t Trials) Where(matches func(v1alpha1.Trial) bool) (found Trials) {
+	for _, trial := range t {
+		if matches(trial) {
+			found = append(found, trial)
+		}
+	}
+	return found
 }
 
 // Of returns the trials of one source.
@@ -41,9 +50,12 @@ func (p Peer) withResult(trials Trials, input Input) Peer {
 	last := trials[len(trials)-1]
 	p.RestartedAt = trials[0].StartedAt.Time
 	p.Crashing = last.Troubled
-	switch {
-	case slices.ContainsFunc(trials, input.accepts):
+	switch proceed := input.proceedIn(trials); {
+	case trials.passedBefore(time.Time{}):
 		p.State = Passed
+	case proceed != nil:
+		p.State = Passed
+		p.Proceed = proceed
 	case last.Result == v1alpha1.TrialFailed:
 		p.State = Failed
 	default:
@@ -52,36 +64,77 @@ func (p Peer) withResult(trials Trials, input Input) Peer {
 	return p
 }
 
-// lostCanaries lists the workloads that have done badly with a change, and are no longer among its consumers. Deleting such a canary, or
-// taking it out of a policy, does not clear its failure. A consumer that was deployed with the change and has passed does.
-func (s SourceConsumers) lostCanaries(change time.Time, input Input) (peers []Peer) {
-	for _, trial := range s.Trials {
+// passedBefore reports whether one of the trials has passed before a time, zero for any time.
+func (t Trials) passedBefore(limit time.Time) bool {
+	return slices.ContainsFunc(t, func(trial v1alpha1.Trial) bool {
+		inTime := limit.IsZero() || trial.PassedAt.Time.Before(limit)
+		return trial.Result == v1alpha1.TrialPassed && inTime
+	})
+}
+
+// FailedDuring reports whether a canary had trouble with the content of a period, and has not passed in that period.
+func (t Trials) FailedDuring(period sourcerecord.Span) bool {
+	return slices.ContainsFunc(t, func(trial v1alpha1.Trial) bool {
+		return trial.Troubled && trial.Change.ChangedAt.Time.Equal(period.Since) && !Trials{trial}.passedBefore(period.Until)
+	})
+}
+
+// SharedBy returns the trials on which other namespaces rely under a cluster policy. A trial of an older release does not say so. It
+// counts once its namespace is gone, because nothing shows any more that it was no canary namespace.
+func (t Trials) SharedBy(policy string, namespaceExists bool) Trials {
+	return t.Where(func(trial v1alpha1.Trial) bool {
+		if len(trial.SharedBy) == 0 {
+			return !trial.Local && !namespaceExists
+		}
+		return slices.Contains(trial.SharedBy, policy)
+	})
+}
+
+// supersededBy names a source whose changes keep the trials of one canary from ending the wait of the workload being checked, empty for
+// none. A success with superseded content does not help a workload that needs the newest content.
+func (t Trials) supersededBy(input Input) string {
+	inARow := map[sourceref.Source]int{}
+	for _, trial := range t {
+		source := SourceOf(trial)
+		ofUse := !trial.Superseded || input.ChangesToDeliver[source].IsZero()
+		switch {
+		case trial.StartedAt.Time.Before(input.OpenedAt):
+		case trial.Troubled, trial.Result == v1alpha1.TrialPassed && ofUse:
+			delete(inARow, source)
+		case trial.Superseded:
+			inARow[source]++
+		}
+	}
+	for _, trial := range t {
+		if source := SourceOf(trial); inARow[source] >= supersededLimit {
+			return source.DisplayName()
+		}
+	}
+	return ""
+}
+
+// lostCanaries lists the workloads that have done badly with the content of a period, and are no longer among its consumers. The period of
+// the current content has no end. Deleting such a canary, or taking it out of a policy, clears neither its failure nor a user's decision to
+// proceed. A consumer that was deployed with the change and has passed replaces it.
+func (s SourceConsumers) lostCanaries(period sourcerecord.Span, input Input) (peers []Peer) {
+	ofChange := s.Trials.Where(func(trial v1alpha1.Trial) bool { return trial.Change.ChangedAt.Time.Equal(period.Since) })
+	deployed := ofChange.Where(func(trial v1alpha1.Trial) bool { return trial.Stamp == "" })
+	for _, trial := range ofChange {
 		id := ID{Namespace: s.Namespace, Kind: trial.Kind, Name: trial.Name}
-		failed := trial.Troubled && trial.Change.ChangedAt.Time.Equal(change)
-		if !failed || slices.ContainsFunc(s.Trials.By(id).Since(change), input.accepts) {
-			continue
+		own := s.Trials.By(id).Since(period.Since)
+		peer := Peer{ID: id, State: Failed, RestartedAt: trial.StartedAt.Time, NoRequest: true, Proceed: input.proceedIn(own)}
+		if !period.Until.IsZero() { // A decision about later content says nothing about this content.
+			peer.Proceed = input.proceedIn(Trials{trial})
 		}
-		provesChange := func(other v1alpha1.Trial) bool {
-			return other.Result == v1alpha1.TrialPassed && other.Stamp == "" && other.Change.ChangedAt.Time.Equal(change)
-		}
-		replacesIt := func(c Consumer) bool { return c.ID == id || slices.ContainsFunc(s.Trials.By(c.ID), provesChange) }
-		if !slices.ContainsFunc(s.Consumers, replacesIt) {
-			peers = append(peers, Peer{ID: id, State: Failed, RestartedAt: trial.StartedAt.Time, NoRequest: true})
+		replacesIt := func(c Consumer) bool { return c.ID == id || deployed.By(c.ID).passedBefore(period.Until) }
+		switch {
+		case slices.ContainsFunc(s.Consumers, replacesIt):
+		case peer.Proceed != nil:
+			peer.State = Passed
+			peers = append(peers, peer)
+		case trial.Troubled && !own.passedBefore(period.Until):
+			peers = append(peers, peer)
 		}
 	}
 	return peers
-}
-
-// accepts reports whether a trial lets the workload being checked follow.
-func (i Input) accepts(trial v1alpha1.Trial) bool {
-	return trial.Result == v1alpha1.TrialPassed || i.hasProceed(trial)
-}
-
-// hasProceed reports whether a user has run kubectl kick proceed for a trial. Under a cluster policy with canaries, that needs an override.
-func (i Input) hasProceed(trial v1alpha1.Trial) bool {
-	if trial.Proceed == nil {
-		return false
-	}
-	override := trial.Proceed.Override && !i.OverrideUnchecked
-	return !i.Policy.AfterOverride(override, trial.Proceed.ClusterOverride).ClusterRequiresCanaries()
 }

@@ -97,6 +97,8 @@ type Block struct {
 	// Canary names the workload that the restart waits for. In another namespace, only CanaryUID identifies it.
 	Canary    string
 	CanaryUID types.UID
+	// Trial is the ID with which a user can end the wait for a canary, empty for none.
+	Trial string
 }
 
 // CheckName is the name of a check of the gate.

@@ -74,7 +74,7 @@ func (r restart) canaryInput() canary.Input {
 	}
 	return canary.Input{
 		Policy: effective, ChangesToDeliver: r.ChangesToDeliver, Available: r.facts.Rollout.Available,
-		OverrideUnchecked: r.settings.OverrideUnchecked, OldestPodAt: oldestPodAt, Now: r.now,
+		OverrideUnchecked: r.settings.OverrideUnchecked, OldestPodAt: oldestPodAt, OpenedAt: r.openedAt(), Now: r.now,
 	}
 }
 
@@ -145,10 +145,11 @@ func (r restart) waitAtGate(block *gate.Block, input gate.Input) Step {
 	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt}
 	step.Status.Gate = &v1alpha1.Gate{
 		Reason: block.Reason, Message: textutil.Truncate(message, maxMessage), RequeueAt: block.OpensAt, EndsAt: block.EndsAt,
-		Policies: block.Policies, Canary: block.Canary, CanaryUID: block.CanaryUID, Overridable: block.Overridable,
+		Policies: block.Policies, Canary: block.Canary, CanaryUID: block.CanaryUID, Trial: block.Trial, Overridable: block.Overridable,
 	}
 	if _, waits := requeststatus.CanaryWait(step.Status.Gate); waits {
 		step.AwaitedCanaries = input.Canaries.WaitsFor
+		step.SkippedCanaries = input.Canaries.SkippedBy(r.facts.Proceed, r.canaryInput())
 	}
 	if latest := r.now.Add(maxRecheckInterval); block.Phase == v1alpha1.PhaseWaitingForGate && step.RecheckAt.After(latest) {
 		step.RecheckAt = latest

@@ -58,6 +58,8 @@ type Step struct {
 	Claim gate.ConcurrencyClaim
 	// AwaitedCanaries are the canaries that the request waits for.
 	AwaitedCanaries []canary.Peer
+	// SkippedCanaries are the awaited canaries in whose trials the request's spec.proceed is to be stored.
+	SkippedCanaries []canary.Peer
 	// WatchPod names the terminating Pod whose termination triggers the next decision, empty for none.
 	WatchPod string
 	// ImmutableWarning is set when the request ends with a recreated immutable source, which kubelets may still have cached.
@@ -117,6 +119,9 @@ func (d decision) withTrials(step Step) Step {
 		Facts: d.facts, Assessment: d.Assessment, Status: step.Status, Stamp: step.Stamp, Tries: step.tries, Now: d.now,
 	}.Trials()
 	step.Trials = trials
+	if step.Stamp != "" || len(trials)+len(d.facts.Trials) > 0 {
+		trial.MarkHistory(&step.Status, trials)
+	}
 	step.RecheckAt = timeutil.Earliest(step.RecheckAt, recheckAt)
 	return step
 }

@@ -51,7 +51,7 @@ func CanaryWait(gate *v1alpha1.Gate) (Wait, bool) {
 		return Wait{}, false
 	}
 	found := waits[gate.Reason]
-	return found, slices.Contains([]Wait{AwaitingCanary, AwaitingCopy, CanaryFailed}, found)
+	return found, slices.Contains([]Wait{AwaitingCanary, AwaitingCopy, CanarySuperseded, CanaryFailed}, found)
 }
 
 // AwaitsUnfinishedRelease reports whether a request waits because its change is part of a release that has failed or is not promoted.
@@ -92,6 +92,7 @@ var (
 	DisruptionBudget     = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget, BlockedExternally, endsEventually)
 	AwaitingCanary       = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary, WaitingForCanary, endsEventually)
 	AwaitingCopy         = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCopy, BlockedExternally, endsEventually)
+	CanarySuperseded     = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanarySuperseded, WaitingForCanary, needsUserAction)
 	CanaryFailed         = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed, BlockedExternally, needsUserAction)
 	ConcurrencyLimit     = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit, Queued, endsSoon)
 

@@ -20,10 +20,32 @@ const (
 	maxPassed = 1000
 )
 
-// Replace returns the trials of a namespace with new ones for one workload. It drops the oldest.
+// Replace returns the trials of a namespace with new ones for one workload. It drops the oldest. A follower may have stored its
+// decision since the workload read its trials, and that decision stays.
 func Replace(all canary.Trials, id canary.ID, own canary.Trials) canary.Trials {
 	others := all.Where(func(trial v1alpha1.Trial) bool { return trial.Kind != id.Kind || trial.Name != id.Name })
-	return pruned(append(others, own...))
+	stored := all.By(id)
+	for _, trial := range own {
+		isSame := func(other v1alpha1.Trial) bool {
+			return canary.SourceOf(other) == canary.SourceOf(trial) && other.StartedAt.Equal(&trial.StartedAt)
+		}
+		if i := slices.IndexFunc(stored, isSame); i >= 0 {
+			trial.FollowerProceed = stored[i].FollowerProceed
+		}
+		others = append(others, trial)
+	}
+	return pruned(others)
+}
+
+// Skip returns the trials of a namespace with a follower's decision to go on without one restart of a canary.
+func Skip(all canary.Trials, peer canary.Peer, proceed *v1alpha1.Proceed) canary.Trials {
+	all = slices.Clone(all)
+	for i, trial := range all {
+		if trial.Kind == peer.Kind && trial.Name == peer.Name && trial.StartedAt.Time.Equal(peer.RestartedAt) {
+			all[i].FollowerProceed = proceed.DeepCopy()
+		}
+	}
+	return all
 }
 
 func pruned(all canary.Trials) (kept canary.Trials) {
@@ -58,6 +80,19 @@ func pruned(all canary.Trials) (kept canary.Trials) {
 	return kept
 }
 
+// MarkHistory says in a status which restarts have no trial, so that Migrate does not take them for those of an older release.
+func MarkHistory(status *v1alpha1.KickRequestStatus, own canary.Trials) {
+	untried := func(change v1alpha1.SourceChange) bool {
+		return len(own.Of(sourceref.Source{Kind: change.Kind, Name: change.Name}).Since(change.ChangedAt.Time)) == 0
+	}
+	for i := range status.History {
+		status.History[i].NoTrial = slices.ContainsFunc(status.History[i].Sources, untried)
+	}
+	if last := status.CurrentRollout; last != nil && last.Draft != nil {
+		last.Draft.NoTrial = slices.ContainsFunc(last.Draft.Sources, untried)
+	}
+}
+
 // Migrate adds the results that only the histories of some requests have, because an older release made the restarts. It leaves a change
 // alone that has a trial already.
 func Migrate(stored canary.Trials, requests []*v1alpha1.KickRequest) canary.Trials {
@@ -79,6 +114,8 @@ func fromHistory(r *v1alpha1.KickRequest) (trials canary.Trials) {
 	for i, record := range records {
 		trial := v1alpha1.Trial{Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name, Stamp: last.Stamp, StartedAt: record.StartedAt}
 		switch {
+		case record.NoTrial, record.Manual != nil && record.Manual.Override:
+			continue
 		case record.Served && record.EndedAt != nil:
 			trial.Result = v1alpha1.TrialPassed
 			trial.PassedAt = *record.EndedAt

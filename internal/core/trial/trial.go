@@ -63,6 +63,9 @@ func (d Decision) Trials() (next canary.Trials, recheckAt time.Time) {
 	for _, trial := range d.Facts.Trials {
 		trial.Proceed = cmp.Or(proceed.DeepCopy(), trial.Proceed)
 		if isOpen(trial) {
+			if d.hasDroppedSource(trial) {
+				continue
+			}
 			if trial = d.advance(trial); d.isVoid(trial) {
 				continue
 			}
@@ -107,7 +110,7 @@ func (d Decision) withNewTrials(trials canary.Trials) canary.Trials {
 		case len(earlier.Since(at)) > 0:
 		case !d.Tries[source].IsZero():
 			trial.Stamp = d.Status.CurrentRollout.Stamp
-			trials = append(trials, trial)
+			trials = append(trials, d.withScope(trial))
 		case slices.ContainsFunc(earlier, isOpen) && d.Facts.Rollout.Replicas > 0 && d.podsHaveLastChange(source):
 			trials = append(trials, d.advance(trial)) // The Pods of an open trial try the next change too.
 		case !awaited[source].IsZero() && d.hasPassed(trial):
@@ -117,22 +120,51 @@ func (d Decision) withNewTrials(trials canary.Trials) canary.Trials {
 	return trials
 }
 
+// withScope adds the policies under which other namespaces rely on a trial. The labels that decide this go with the namespace.
+func (d Decision) withScope(trial v1alpha1.Trial) v1alpha1.Trial {
+	for _, p := range d.Facts.Policy.Policies {
+		suppliesCanaries := p.InCanaryNamespace || !p.HasCanaryNamespaces()
+		if suppliesCanaries && p.SharesSource(canary.SourceOf(trial)) && !slices.Contains(trial.SharedBy, p.Name) {
+			trial.SharedBy = append(slices.Clone(trial.SharedBy), p.Name)
+		}
+	}
+	trial.Local = len(trial.SharedBy) == 0
+	return trial
+}
+
 // advance returns the next state of an open trial.
 func (d Decision) advance(trial v1alpha1.Trial) v1alpha1.Trial {
+	trial = d.withScope(trial)
+	trial.Superseded = d.Facts.Changes[canary.SourceOf(trial)].After(trial.Change.ChangedAt.Time)
 	if d.hasPassed(trial) {
 		trial.Result = v1alpha1.TrialPassed
 		trial.PassedAt = d.now()
 		return trial
 	}
 	restarting := requeststatus.StageOf(&d.Status).Executing()
-	deadline := trial.StartedAt.Add(d.Facts.Policy.RolloutDeadline() + d.Facts.Policy.CanarySoak())
-	overdue := !restarting && d.Now.After(deadline) && !d.hasNoPodToTry()
+	overdue := !restarting && d.isPastDeadline(trial) && !d.hasNoPodToTry()
 	trial.Troubled = trial.Troubled || overdue || d.showsTrouble(trial)
 	trial.Result = v1alpha1.TrialTrying
 	if trial.Troubled && !restarting {
 		trial.Result = v1alpha1.TrialFailed
 	}
 	return trial
+}
+
+func (d Decision) isPastDeadline(trial v1alpha1.Trial) bool {
+	return d.Now.After(trial.StartedAt.Add(d.Facts.Policy.RolloutDeadline() + d.Facts.Policy.CanarySoak()))
+}
+
+// hasDroppedSource reports whether a canary without any trouble has stopped using the source of a trial. A source that is only deleted or
+// ignored may count again soon, so its trial stays until the deadline.
+func (d Decision) hasDroppedSource(trial v1alpha1.Trial) bool {
+	source := canary.SourceOf(trial)
+	if !d.Facts.Changes[source].IsZero() || trial.Troubled || d.rollout().PodDownSince(trial.Change.ChangedAt.Time) {
+		return false
+	}
+	referenced := slices.ContainsFunc(d.Facts.References, func(r sourceref.Reference) bool { return r.Source == source })
+	removed := d.Facts.Policy.Managed() && !referenced
+	return removed || d.isPastDeadline(trial)
 }
 
 func (d Decision) showsTrouble(trial v1alpha1.Trial) bool {
@@ -142,7 +174,7 @@ func (d Decision) showsTrouble(trial v1alpha1.Trial) bool {
 
 // isVoid reports whether a trial has ended without showing anything: its restart was never made, or has left no Pod to try the change.
 func (d Decision) isVoid(trial v1alpha1.Trial) bool {
-	if !isOpen(trial) || trial.Troubled || trial.Proceed != nil {
+	if !isOpen(trial) || trial.Troubled || trial.HasProceed() {
 		return false
 	}
 	abandoned := d.Assessment.Stamp.Unwritten() && trial.Stamp == d.Assessment.Restart.Stamp && trial.Stamp != d.Stamp

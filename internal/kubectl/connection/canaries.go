@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -8,10 +9,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/core/canary"
 )
 
@@ -40,24 +41,20 @@ func (c *Cluster) VisibleRequests(ctx context.Context) ([]v1alpha1.KickRequest, 
 }
 
 // ResolveCanaryName fills in, for display, the name of a canary in another namespace that a request waits for. The request may be nil. It
-// stays unchanged if the user may not read the canary's request.
+// stays unchanged if the user may read neither the canary's request nor the ledger.
 func (c *Cluster) ResolveCanaryName(ctx context.Context, r *v1alpha1.KickRequest) {
-	if r == nil || r.Status.Gate == nil || r.Status.Gate.CanaryUID == "" {
+	if r == nil || r.Status.Gate == nil || r.Status.Gate.Canary != "" {
 		return
 	}
 	gate := r.Status.Gate
-	if _, searched := c.canaryNames[gate.CanaryUID]; !searched {
+	id := cmp.Or(string(gate.CanaryUID), gate.Trial)
+	if _, searched := c.canaryNames[id]; !searched && id != "" {
 		if c.canaryNames == nil {
-			c.canaryNames = map[types.UID]string{}
+			c.canaryNames = map[string]string{}
 		}
-		c.canaryNames[gate.CanaryUID] = ""
-		visible, _ := c.VisibleRequests(ctx) // After an error, the request is shown without the name.
-		isCanary := func(other v1alpha1.KickRequest) bool { return other.Spec.TargetRef.UID == gate.CanaryUID }
-		if i := slices.IndexFunc(visible, isCanary); i >= 0 {
-			c.canaryNames[gate.CanaryUID] = TargetOf(&visible[i]).ID().Qualified()
-		}
+		c.canaryNames[id] = c.findCanary(ctx, gate)
 	}
-	gate.Canary = c.canaryNames[gate.CanaryUID]
+	gate.Canary = c.canaryNames[id]
 	if gate.Canary == "" {
 		return
 	}
@@ -65,4 +62,25 @@ func (c *Cluster) ResolveCanaryName(ctx context.Context, r *v1alpha1.KickRequest
 	if ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
 		ready.Message = strings.Replace(ready.Message, canary.InOtherNamespace, "the canary "+gate.Canary, 1)
 	}
+}
+
+// findCanary returns the name and the namespace of the canary of a gate. It is empty if the user cannot find out, also after an error.
+func (c *Cluster) findCanary(ctx context.Context, gate *v1alpha1.Gate) string {
+	visible, _ := c.VisibleRequests(ctx)
+	isCanary := func(other v1alpha1.KickRequest) bool {
+		return gate.CanaryUID != "" && other.Spec.TargetRef.UID == gate.CanaryUID
+	}
+	if i := slices.IndexFunc(visible, isCanary); i >= 0 {
+		return TargetOf(&visible[i]).ID().Qualified()
+	}
+	stored, _ := ledger.ReadTrials(ctx, c.Client, c.KickNamespace)
+	for namespace, trials := range stored {
+		for _, trial := range trials {
+			// With several failed canaries, the trial may be that of another source than the message is about.
+			if v1alpha1.TrialID(trial.StartedAt.Time) == gate.Trial && strings.Contains(gate.Message, canary.SourceOf(trial).DisplayName()) {
+				return canary.ID{Namespace: namespace, Kind: trial.Kind, Name: trial.Name}.Qualified()
+			}
+		}
+	}
+	return ""
 }

@@ -12,7 +12,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -39,7 +38,7 @@ type Cluster struct {
 	// OnWarning gets the warnings of the API server. It is nil to discard them.
 	OnWarning func(string)
 	// canaryNames holds the names that ResolveCanaryName has searched for.
-	canaryNames map[types.UID]string
+	canaryNames map[string]string
 }
 
 // Scheme holds the types of Kubernetes, cert-manager, Argo Rollouts and KICK.

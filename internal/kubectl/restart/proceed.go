@@ -1,6 +1,7 @@
 package restart
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,10 +14,19 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/requestview"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
+
+// canaryGroup is a canary with its followers, which are the workloads that wait for it.
+type canaryGroup struct {
+	// canary is nil unless the user can see the canary's request, and that request has the awaited restart.
+	canary *v1alpha1.KickRequest
+	// followers begins with the workload that the user has named, if that is a follower.
+	followers []*v1alpha1.KickRequest
+}
 
 // Proceed lets the workloads that wait for a canary restart. key names the canary or a waiting workload.
 func Proceed(ctx context.Context, s *session.Session, key workload.Key, override bool) error {
@@ -24,37 +34,85 @@ func Proceed(ctx context.Context, s *session.Session, key workload.Key, override
 	if err != nil {
 		return err
 	}
-	canary, followers, err := findCanaryGroup(requests, key, override)
+	group, err := findCanaryGroup(requests, key, override)
 	if err != nil {
 		return err
 	}
-	user, err := s.User(ctx)
-	if err != nil {
+	decision := v1alpha1.Proceed{Override: override, RequestedAt: new(metav1.NowMicro())}
+	if decision.RequestedBy, err = s.User(ctx); err != nil {
 		return err
 	}
-	clusterOverride, err := useClusterOverrideForCanary(ctx, s, followers)
-	if err != nil {
+	if decision.ClusterOverride, err = useClusterOverrideForCanary(ctx, s, group.followers); err != nil {
 		return err
 	}
-	written := canary.DeepCopy()
-	written.Spec.Proceed = &v1alpha1.Proceed{
-		Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override, ClusterOverride: clusterOverride,
-		RequestedAt: new(metav1.NowMicro()),
+	if err := group.writeToCanary(ctx, s, key, decision); err != nil {
+		return err
 	}
-	err = s.Client.Patch(ctx, written, client.MergeFrom(canary))
-	refused := apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
-	if refused && canary.Namespace != key.Namespace {
-		return fmt.Errorf("the canary is %s, and you need KICK's override role in that namespace: %w", relativeName(key, canary), err)
-	} else if err != nil {
-		return fmt.Errorf("release the workloads that wait for %s: %w", relativeName(key, canary), err)
+	if err := group.writeToFollower(ctx, s, key, decision); err != nil {
+		return err
 	}
-	for _, follower := range followers {
-		s.PrintLine("%s: no longer waits for %s", relativeName(key, follower), relativeName(key, canary))
+	for _, follower := range group.followers {
+		s.PrintLine("%s: no longer waits for %s", relativeName(key, follower), group.canaryName(key))
 	}
-	if len(followers) == 0 {
+	if len(group.followers) == 0 {
 		s.PrintLine("%s: now counts as a successful canary; no workload that you can see was waiting for it", key.ID().String())
 	}
 	return nil
+}
+
+// writeToCanary stores the decision on the canary's request, if there is one. Permissions in the canary's namespace are enough for that.
+func (g canaryGroup) writeToCanary(ctx context.Context, s *session.Session, key workload.Key, decision v1alpha1.Proceed) error {
+	if g.canary == nil {
+		return nil
+	}
+	decision.Stamp = g.canary.Status.CurrentRollout.ID()
+	switch err := writeProceed(ctx, s, g.canary, decision); {
+	case err == nil:
+		return nil
+	case isProceedRefused(err) && g.canary.Namespace != key.Namespace:
+		return fmt.Errorf("the canary is %s, and you need KICK's override role in that namespace: %w", g.canaryName(key), err)
+	default:
+		return fmt.Errorf("release the workloads that wait for %s: %w", g.canaryName(key), err)
+	}
+}
+
+// writeToFollower stores the decision on a follower's request. That needs no canary, and covers all failed canaries of the follower.
+func (g canaryGroup) writeToFollower(ctx context.Context, s *session.Session, key workload.Key, decision v1alpha1.Proceed) error {
+	namesCanary := g.canary != nil && connection.TargetOf(g.canary) == key
+	if namesCanary || g.followers[0].Status.Gate.Trial == "" {
+		return nil
+	}
+	gate := g.followers[0].Status.Gate
+	decision.Stamp = gate.Trial
+	decision.AllNamespaces = gate.Canary == ""
+	switch err := writeProceed(ctx, s, g.followers[0], decision); {
+	case err == nil, isProceedRefused(err) && g.canary != nil: // The canary has the decision.
+		return nil
+	case isProceedRefused(err) && decision.AllNamespaces:
+		return fmt.Errorf("%s waits for a canary that was deleted, or is in a namespace whose KickRequests you cannot read; ask someone "+
+			"who has KICK's override role cluster-wide, or %s: %w", key.ID(), restartHint(key), err)
+	default:
+		return fmt.Errorf("release the workloads that wait for %s: %w", g.canaryName(key), err)
+	}
+}
+
+func writeProceed(ctx context.Context, s *session.Session, r *v1alpha1.KickRequest, decision v1alpha1.Proceed) error {
+	written := r.DeepCopy()
+	written.Spec.Proceed = &decision
+	return s.Client.Patch(ctx, written, client.MergeFrom(r))
+}
+
+func isProceedRefused(err error) bool { return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) }
+
+func restartHint(key workload.Key) string {
+	return fmt.Sprintf("restart only this workload (with the same -n): kubectl kick restart %s --override", key.ID())
+}
+
+func (g canaryGroup) canaryName(named workload.Key) string {
+	if g.canary != nil {
+		return relativeName(named, g.canary)
+	}
+	return cmp.Or(g.followers[0].Status.Gate.Canary, "a canary in another namespace")
 }
 
 // relativeName formats the workload of a request, with its namespace if the named workload is in another namespace.
@@ -77,63 +135,79 @@ func waitsForCanary(r, canary *v1alpha1.KickRequest) bool {
 	}
 }
 
-// findCanaryGroup finds a canary and its followers, which are the workloads that wait for it. key may name any of them. It fails if
-// proceeding would not release the followers.
-func findCanaryGroup(
-	requests []v1alpha1.KickRequest, key workload.Key, override bool,
-) (canary *v1alpha1.KickRequest, followers []*v1alpha1.KickRequest, err error) {
-	matching := func(matches func(*v1alpha1.KickRequest) bool) (found []*v1alpha1.KickRequest) {
-		for i := range requests {
-			if matches(&requests[i]) {
-				found = append(found, &requests[i])
-			}
-		}
-		return found
-	}
-	named := &v1alpha1.KickRequest{}
-	if found := matching(func(r *v1alpha1.KickRequest) bool { return connection.TargetOf(r) == key }); len(found) > 0 {
-		named = found[0]
-	}
-	for _, canary = range slices.Insert(matching(func(r *v1alpha1.KickRequest) bool { return waitsForCanary(named, r) }), 0, named) {
-		if followers = matching(func(r *v1alpha1.KickRequest) bool { return waitsForCanary(r, canary) }); len(followers) > 0 {
-			break
+// requestList holds the requests that the user can see.
+type requestList []v1alpha1.KickRequest
+
+func (l requestList) where(matches func(*v1alpha1.KickRequest) bool) (found []*v1alpha1.KickRequest) {
+	for i := range l {
+		if matches(&l[i]) {
+			found = append(found, &l[i])
 		}
 	}
-	waitsByName := func(r *v1alpha1.KickRequest) bool {
-		return r.Namespace == key.Namespace && r.Status.Gate != nil && r.Status.Gate.Canary == key.ID().String()
+	return found
+}
+
+// first returns nil if no request matches.
+func (l requestList) first(matches func(*v1alpha1.KickRequest) bool) *v1alpha1.KickRequest {
+	return cmp.Or(l.where(matches)...)
+}
+
+// findCanaryGroup finds the group in which key names the canary or a follower. It fails if proceeding would not release the followers.
+func findCanaryGroup(requests requestList, key workload.Key, override bool) (canaryGroup, error) {
+	named := requests.first(func(r *v1alpha1.KickRequest) bool { return connection.TargetOf(r) == key })
+	if named == nil { // The followers still name a deleted canary.
+		named = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace}}
+		named.Spec.TargetRef = v1alpha1.TargetRef{Kind: key.Kind, Name: key.Name}
 	}
+	follower := requests.first(func(r *v1alpha1.KickRequest) bool { return waitsForCanary(r, named) })
+	wait, waits := requeststatus.CanaryWait(named.Status.Gate)
 	switch {
-	case len(followers) == 0 && len(matching(waitsByName)) > 0:
-		err = fmt.Errorf("the canary %s has no KickRequest any more; fix the change, or restart each waiting workload with "+
-			"kubectl kick restart --override", key.ID())
-	case len(followers) == 0:
-		err = checkProceedWithoutFollowers(&named.Status, key.ID().String(), override)
-	case !canaryRestartStarted(&canary.Status, followers[0].Status.Gate):
-		err = fmt.Errorf("the canary %s has not started its restart (%s); to choose another canary, move the label %s=true",
-			relativeName(key, canary), requestview.StatusLine(canary), v1alpha1.CanaryLabel)
-	case !override && slices.ContainsFunc(followers, blockedByClusterPolicy):
-		err = fmt.Errorf("a ClusterKickPolicy requires the canary %s: add --override, which needs KICK's override role",
-			relativeName(key, canary))
+	case wait == requeststatus.CanaryFailed, follower == nil && waits && wait != requeststatus.AwaitingCopy:
+		follower = named
+	case follower == nil:
+		return canaryGroup{canary: named}, checkProceedWithoutFollowers(&named.Status, key, override)
 	}
-	return canary, followers, err
+	group, err := requests.groupOf(follower, key)
+	if err == nil && !override && slices.ContainsFunc(group.followers, blockedByClusterPolicy) {
+		err = fmt.Errorf("a ClusterKickPolicy requires the wait for %s: add --override, which needs KICK's override role",
+			group.canaryName(key))
+	}
+	return group, err
+}
+
+// groupOf returns the group of a follower: by the canary's request if that has the awaited restart, and otherwise by the trial.
+func (l requestList) groupOf(follower *v1alpha1.KickRequest, named workload.Key) (group canaryGroup, err error) {
+	gate := follower.Status.Gate
+	canary := l.first(func(r *v1alpha1.KickRequest) bool { return waitsForCanary(follower, r) })
+	follows := func(r *v1alpha1.KickRequest) bool { return r.Status.Gate != nil && r.Status.Gate.Trial == gate.Trial }
+	switch {
+	case canary != nil && canaryRestartStarted(&canary.Status, gate):
+		group.canary = canary
+		follows = func(r *v1alpha1.KickRequest) bool { return waitsForCanary(r, canary) }
+	case gate.Trial != "":
+	case canary != nil:
+		return group, fmt.Errorf("the canary %s has not started its restart (%s); to choose another canary, move the label %s=true",
+			relativeName(named, canary), requestview.StatusLine(canary), v1alpha1.CanaryLabel)
+	default:
+		return group, fmt.Errorf("%s waits for a canary that has no restart on record; try again later, or %s",
+			relativeName(named, follower), restartHint(connection.TargetOf(follower)))
+	}
+	others := l.where(func(r *v1alpha1.KickRequest) bool { return r != follower && follows(r) })
+	group.followers = slices.Insert(others, 0, follower)
+	return group, nil
 }
 
 // checkProceedWithoutFollowers says why a workload cannot proceed if the user sees neither a canary nor a follower for it. With an
 // override, a canary may proceed anyway: its followers may be in namespaces that the user cannot see, or their copies of the source may
 // change later.
-func checkProceedWithoutFollowers(status *v1alpha1.KickRequestStatus, name string, override bool) error {
+func checkProceedWithoutFollowers(status *v1alpha1.KickRequestStatus, key workload.Key, override bool) error {
 	gate := ptr.Deref(status.Gate, v1alpha1.Gate{})
 	restartRecord := ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
 	notSucceeded := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
-	restartHint := fmt.Sprintf("restart only this workload (with the same -n): kubectl kick restart %s --override", name)
+	name := key.ID()
 	switch {
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
-		return fmt.Errorf("%s waits until the canary's copy of the source changes; update that copy, or %s", name, restartHint)
-	case gate.Reason == v1alpha1.ReasonCanaryFailed && gate.CanaryUID == "":
-		return fmt.Errorf("the canary of %s has no KickRequest any more; fix the change, or %s", name, restartHint)
-	case gate.CanaryUID != "":
-		return fmt.Errorf("%s waits for a canary in a namespace whose KickRequests you cannot read; ask someone who has KICK's "+
-			"override role there, or %s", name, restartHint)
+		return fmt.Errorf("%s waits until the canary's copy of the source changes; update that copy, or %s", name, restartHint(key))
 	case restartRecord.Canary == "" || !notSucceeded:
 		return fmt.Errorf("no workload waits for %s, and it does not wait for a canary; see `kubectl kick status`", name)
 	case !override:

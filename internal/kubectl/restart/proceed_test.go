@@ -13,7 +13,7 @@ func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
 		return v1alpha1.KickRequest{Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}}, Status: status}
 	}
 	waitingFor := func(canary, policy string) v1alpha1.KickRequestStatus {
-		reason := map[string]string{"failed": v1alpha1.ReasonCanaryFailed, "frozen": v1alpha1.ReasonAwaitingCanary}[canary]
+		reason := map[string]string{"failed": v1alpha1.ReasonCanaryFailed, "frozen": v1alpha1.ReasonAwaitingCanary, "gone": v1alpha1.ReasonCanaryFailed}[canary]
 		return v1alpha1.KickRequestStatus{Gate: &v1alpha1.Gate{Reason: reason, Canary: "deployment/" + canary, Policies: []string{policy}}}
 	}
 	restartRecord := &v1alpha1.Rollout{Stamp: "then"}
@@ -23,13 +23,13 @@ func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
 		request("c", waitingFor("gone", "KickPolicy/p")),
 	}
 	for name, want := range map[string]string{
-		"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started", "gone": "restart --override",
+		"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started", "gone": "restart deployment/c --override",
 	} {
-		if _, _, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: name}, false); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: name}, false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}
 	}
-	if canary, followers, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: "a"}, true); err != nil || canary != &requests[0] || len(followers) != 1 {
-		t.Errorf("with --override: %v, %d followers, %v", canary, len(followers), err)
+	if group, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: "a"}, true); err != nil || group.canary != &requests[0] || len(group.followers) != 1 {
+		t.Errorf("with --override: %v, %d followers, %v", group.canary, len(group.followers), err)
 	}
 }

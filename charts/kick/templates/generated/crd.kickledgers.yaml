@@ -102,24 +102,15 @@ spec:
                   - kind
                   - name
                   type: object
-                kind:
-                  description: kind is the kind of the canary.
-                  enum:
-                  - Deployment
-                  - StatefulSet
-                  - DaemonSet
-                  - Rollout
-                  type: string
-                name:
-                  description: name is the name of the canary.
-                  type: string
-                passedAt:
-                  description: passedAt is when the canary passed.
-                  format: date-time
-                  type: string
-                proceed:
-                  description: proceed is a user's decision to go on without a success.
+                followerProceed:
+                  description: followerProceed is such a decision from the KickRequest
+                    of a waiting workload.
                   properties:
+                    allNamespaces:
+                      description: allNamespaces must be true if the canary is in
+                        another namespace. You need "patch" and "override" on kickrequests
+                        cluster-wide.
+                      type: boolean
                     clusterOverride:
                       description: clusterOverride works like manual.clusterOverride.
                         "kubectl kick proceed --override" sets it when needed.
@@ -145,8 +136,70 @@ spec:
                       type: string
                     stamp:
                       description: |-
-                        stamp identifies the canary's restart. Use the value of status.currentRollout.stamp, or of status.currentRollout.startedAt if stamp
-                        is empty. The decision does not apply to later restarts of the canary.
+                        stamp identifies the canary's restart. On a waiting workload, use status.gate.trial. On the canary, use
+                        status.currentRollout.stamp, or startedAt if stamp is empty. The decision does not apply to later restarts.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                  required:
+                  - requestedBy
+                  - stamp
+                  type: object
+                kind:
+                  description: kind is the kind of the canary.
+                  enum:
+                  - Deployment
+                  - StatefulSet
+                  - DaemonSet
+                  - Rollout
+                  type: string
+                local:
+                  description: local is true if no other namespace relies on the trial.
+                    Trials of older releases have neither local nor sharedBy.
+                  type: boolean
+                name:
+                  description: name is the name of the canary.
+                  type: string
+                passedAt:
+                  description: passedAt is when the canary passed.
+                  format: date-time
+                  type: string
+                proceed:
+                  description: proceed is a user's decision to go on without a success,
+                    from the canary's KickRequest.
+                  properties:
+                    allNamespaces:
+                      description: allNamespaces must be true if the canary is in
+                        another namespace. You need "patch" and "override" on kickrequests
+                        cluster-wide.
+                      type: boolean
+                    clusterOverride:
+                      description: clusterOverride works like manual.clusterOverride.
+                        "kubectl kick proceed --override" sets it when needed.
+                      type: boolean
+                    override:
+                      description: override must be true if a ClusterKickPolicy requires
+                        the canary. To set it, you need the RBAC verb "override" on
+                        kickrequests.
+                      type: boolean
+                    requestedAt:
+                      description: requestedAt is when the user made the decision.
+                        KICK applies each decision once, so a new time applies it
+                        to a later change.
+                      format: date-time
+                      maxLength: 32
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
+                      type: string
+                    requestedBy:
+                      description: requestedBy is the Kubernetes user who made the
+                        decision. You can only name yourself.
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    stamp:
+                      description: |-
+                        stamp identifies the canary's restart. On a waiting workload, use status.gate.trial. On the canary, use
+                        status.currentRollout.stamp, or startedAt if stamp is empty. The decision does not apply to later restarts.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -157,6 +210,14 @@ spec:
                 result:
                   description: result is Trying, Passed or Failed.
                   type: string
+                sharedBy:
+                  description: sharedBy lists the cluster policies under which other
+                    namespaces rely on the trial, even after its own namespace is
+                    deleted.
+                  items:
+                    type: string
+                  type: array
+                  x-kubernetes-list-type: atomic
                 stamp:
                   description: stamp identifies the restart that began the trial.
                     It is empty if the Pods got the change in another way.
@@ -165,6 +226,10 @@ spec:
                   description: startedAt is when the trial began.
                   format: date-time
                   type: string
+                superseded:
+                  description: superseded is true if the source changed again before
+                    the canary had passed.
+                  type: boolean
                 troubled:
                   description: troubled is true once a Pod was down with the change,
                     or the rollout was blocked. Losing its Pods then fails the canary.

@@ -152,10 +152,13 @@ spec:
                 - requestedBy
                 type: object
               proceed:
-                description: proceed lets the workloads that are waiting for this
-                  workload as their canary restart anyway. "kubectl kick proceed"
-                  sets this field.
+                description: proceed lets the workloads that wait for a canary restart
+                  anyway. "kubectl kick proceed" sets this field.
                 properties:
+                  allNamespaces:
+                    description: allNamespaces must be true if the canary is in another
+                      namespace. You need "patch" and "override" on kickrequests cluster-wide.
+                    type: boolean
                   clusterOverride:
                     description: clusterOverride works like manual.clusterOverride.
                       "kubectl kick proceed --override" sets it when needed.
@@ -181,8 +184,8 @@ spec:
                     type: string
                   stamp:
                     description: |-
-                      stamp identifies the canary's restart. Use the value of status.currentRollout.stamp, or of status.currentRollout.startedAt if stamp
-                      is empty. The decision does not apply to later restarts of the canary.
+                      stamp identifies the canary's restart. On a waiting workload, use status.gate.trial. On the canary, use
+                      status.currentRollout.stamp, or startedAt if stamp is empty. The decision does not apply to later restarts.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -712,6 +715,10 @@ spec:
                         - requestedAt
                         - requestedBy
                         type: object
+                      noTrial:
+                        description: noTrial is true if the ledger has no canary result
+                          for the restart.
+                        type: boolean
                       proceeded:
                         description: proceeded lists up to four canaries that a user
                           marked as passed with "kubectl kick proceed". An entry can
@@ -953,6 +960,10 @@ spec:
                       requeueAt is the next time at which the schedules of all policies allow a restart. It is an RFC 3339 timestamp in the time zone of
                       the window that determines it. It is absent unless the restart waits for a known opening.
                     type: string
+                  trial:
+                    description: trial identifies the canary's restart, for spec.proceed.stamp.
+                      It is absent until that restart begins.
+                    type: string
                 required:
                 - reason
                 type: object
@@ -1132,6 +1143,10 @@ spec:
                       - requestedAt
                       - requestedBy
                       type: object
+                    noTrial:
+                      description: noTrial is true if the ledger has no canary result
+                        for the restart.
+                      type: boolean
                     proceeded:
                       description: proceeded lists up to four canaries that a user
                         marked as passed with "kubectl kick proceed". An entry can

@@ -1,0 +1,86 @@
+package canary
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// honors reports whether a kubectl kick proceed, which may be nil, counts for the workload being checked. Under a cluster policy with
+// canaries, that needs an override.
+func (i Input) honors(proceed *v1alpha1.Proceed) bool {
+	if proceed == nil {
+		return false
+	}
+	override := proceed.Override && !i.OverrideUnchecked
+	return !i.Policy.AfterOverride(override, proceed.ClusterOverride).ClusterRequiresCanaries()
+}
+
+// proceedIn returns a decision in the trials that lets the workload being checked follow, nil for none.
+func (i Input) proceedIn(trials Trials) *v1alpha1.Proceed {
+	for _, trial := range trials {
+		for _, proceed := range []*v1alpha1.Proceed{trial.Proceed, trial.FollowerProceed} {
+			if i.honors(proceed) {
+				return proceed
+			}
+		}
+	}
+	return nil
+}
+
+// Trial returns the ID with which a user ends the wait: that of the newest failed trial, or else of the newest running one. It is empty if
+// no awaited canary has a trial.
+func (a *Assignment) Trial() string {
+	var newest time.Time
+	for _, peer := range a.WaitsFor {
+		if peer.State == Failed || !a.Failed() {
+			newest = timeutil.Latest(newest, peer.RestartedAt)
+		}
+	}
+	if newest.IsZero() {
+		return ""
+	}
+	return v1alpha1.TrialID(newest)
+}
+
+// SkippedBy lists the awaited canaries to which the workload's own spec.proceed applies: those that began no later than the trial that it
+// names. A canary in another namespace needs allNamespaces, for which the webhook checks the permissions of the whole cluster.
+func (a *Assignment) SkippedBy(proceed *v1alpha1.Proceed, input Input) (skipped []Peer) {
+	if !input.honors(proceed) {
+		return nil
+	}
+	known := slices.Concat(a.WaitsFor, a.passed)
+	named := slices.IndexFunc(known, func(peer Peer) bool { return v1alpha1.TrialID(peer.RestartedAt) == proceed.Stamp })
+	if named < 0 {
+		return nil
+	}
+	for _, peer := range a.WaitsFor {
+		permitted := peer.Namespace == a.Self.Namespace || proceed.AllNamespaces
+		if permitted && !peer.RestartedAt.IsZero() && !peer.RestartedAt.After(known[named].RestartedAt) {
+			skipped = append(skipped, peer)
+		}
+	}
+	return skipped
+}
+
+// Bypasses lists the canaries of a restart's changes that a user has bypassed with kubectl kick proceed.
+func (p *Peers) Bypasses(input Input) (bypasses []v1alpha1.CanaryPassage) {
+	for _, peer := range p.Assign(input).passed {
+		if peer.Proceed == nil {
+			continue
+		}
+		override := peer.Proceed.Override && !input.OverrideUnchecked
+		bypass := v1alpha1.CanaryPassage{Canary: peer.String(), RequestedBy: peer.Proceed.RequestedBy, Override: override}
+		if peer.Namespace != p.Self.Namespace {
+			bypass.Canary = "in another namespace"
+		}
+		if !slices.Contains(bypasses, bypass) {
+			bypasses = append(bypasses, bypass)
+		}
+	}
+	slices.SortFunc(bypasses, func(a, b v1alpha1.CanaryPassage) int { return strings.Compare(a.Canary, b.Canary) })
+	return bypasses
+}
