@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -130,14 +131,27 @@ func (c *Controllers) backgroundFailures(options Options) func(context.Context) 
 	unfinished := queue.NewUnfinished[string](options.Clock.Now)
 	c.Flusher.OnFlush = func(err error) { unfinished.Record("write its ledger", err) }
 	return func(ctx context.Context) (failures []health.Failure) {
-		if options.CheckWatches != nil {
-			unfinished.Record("see changes", options.CheckWatches())
-		}
+		unfinished.Record("see changes", options.Watches.Check(metav1.NamespaceAll))
 		if options.CheckWebhooks != nil {
 			unfinished.Record("check kubectl rollout restart, which therefore passes every freeze", options.CheckWebhooks(ctx))
 		}
 		for work, overdue := range unfinished.Overdue() {
 			failures = append(failures, health.NewFailure(workload.Key{}, overdue.Since, work, overdue.Err))
+		}
+		return failures
+	}
+}
+
+// namespaceFailures lists the namespaces whose own watches are missing.
+func namespaceFailures(options Options) func(context.Context) []health.Failure {
+	unfinished := queue.NewUnfinished[string](options.Clock.Now)
+	return func(context.Context) (failures []health.Failure) {
+		for _, namespace := range options.WatchNamespaces {
+			unfinished.Record(namespace, options.Watches.CheckOwn(namespace))
+		}
+		for namespace, overdue := range unfinished.Overdue() {
+			work := "see changes in namespace " + namespace
+			failures = append(failures, health.NewFailure(workload.Key{Namespace: namespace}, overdue.Since, work, overdue.Err))
 		}
 		return failures
 	}

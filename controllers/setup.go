@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/podwatch"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/watchhealth"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/integration"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -89,10 +91,8 @@ type Options struct {
 	Traces *report.Traces
 	// Clock tells the time of the API server.
 	Clock *servertime.Clock
-	// CheckWatches returns an error while a watch that fills a cache is missing. It may be nil.
-	CheckWatches func() error
-	// CheckPolicyWatches returns an error from the moment at which a watch of policies is missing. It may be nil.
-	CheckPolicyWatches func(namespace string) error
+	// Watches knows which of the watches that fill the caches are missing. If it is nil, none is.
+	Watches *watchhealth.Tracker
 	// CheckWebhooks returns an error if the API server cannot call KICK's webhooks. It is nil without webhooks.
 	CheckWebhooks func(context.Context) error
 }
@@ -189,6 +189,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 
 // New connects the controllers to a cluster and to each other. It starts nothing.
 func New(cluster Cluster, options Options) *Controllers {
+	options.Watches = cmp.Or(options.Watches, watchhealth.New(cluster.Clock))
 	counters := report.NewMetrics(cluster.Registry)
 	now := options.Clock.Now
 	recorder := &report.Events{Recorder: cluster.Recorder}
@@ -216,7 +217,7 @@ func New(cluster Cluster, options Options) *Controllers {
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},
 		Events: recorder, Metrics: counters, Traces: options.Traces, PodWatcher: cluster.PodWatcher,
-		Timers: cluster.Clock, CheckPolicyWatches: options.CheckPolicyWatches,
+		Timers: cluster.Clock, CheckPolicyWatches: options.Watches.CheckPolicies,
 	})
 	changeController := changes.New(changes.Config{
 		Resolver: resolver, Ledger: store, Flusher: c.Flusher, Restarts: c.restarts, Metrics: counters,
@@ -235,12 +236,13 @@ func New(cluster Cluster, options Options) *Controllers {
 		client: cluster.Client, namespace: options.Namespace, workloads: resolver.Workloads, events: recorder, now: now,
 	}
 	c.failures.sources = append(c.failures.sources, changeController.Failures, c.restarts.Failures, c.backgroundFailures(options),
-		objectFailures(c.policies.Unfinished, "update the status of the policy "),
+		namespaceFailures(options), objectFailures(c.policies.Unfinished, "update the status of the policy "),
 		objectFailures(notifier.Unfinished, "process the KickNotification "))
 	c.Changes = changeController.Loop()
 	c.Restarts = c.restarts.Loop()
 	c.Policies = c.policies.Loop()
 	c.Notifications = notifier.Loop()
+	c.postponeUnlistedNamespaces(options.Watches)
 	store.OnWrite = counters.LedgerWrites.Inc
 	store.OnWriteError = counters.LedgerErrors.Inc
 	store.OnConflict = changeController.OnLedgerConflict

@@ -31,7 +31,7 @@ func TestOnlyARealDenialRecordsAnEvent(t *testing.T) {
 		recorder := events.NewFakeRecorder(1)
 		request := restart(t)
 		tc.edit(&request)
-		handler := failurePolicyHandler{next: g, checkWatches: func() error { return tc.watchErr }, onDenied: newDenialRecorder(recorder, g.clock).record}
+		handler := failurePolicyHandler{next: g, checkWatches: func(string) error { return tc.watchErr }, onDenied: newDenialRecorder(recorder, g.clock).record}
 		handler.Handle(context.WithValue(t.Context(), writerKey{}, httptest.NewRecorder()), request)
 		close(recorder.Events)
 		if got := <-recorder.Events; got != tc.want {

@@ -2,11 +2,13 @@ package webhooks
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
+	"github.com/kick-dev/kick/internal/cluster/watchhealth"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -14,8 +16,8 @@ import (
 // failure policy. An error inside the AdmissionReview would deny the update under any failure policy.
 type failurePolicyHandler struct {
 	next admission.Handler
-	// checkWatches returns an error while the watches of this replica are not healthy.
-	checkWatches func() error
+	// checkWatches returns an error while this replica lacks a watch that covers a namespace.
+	checkWatches func(namespace string) error
 	// onDenied, if set, is called for each denial that is sent to the API server.
 	onDenied func(ctx context.Context, request admission.Request, message string)
 }
@@ -39,8 +41,10 @@ func (h failurePolicyHandler) Handle(ctx context.Context, request admission.Requ
 		}
 	}()
 	response = h.next.Handle(ctx, request)
-	if admissionResultOf(response) == report.AdmissionDenied || len(response.Patches) > 0 {
-		if err := h.checkWatches(); err != nil { // A denial and a redirect both rely on KICK, which could not run the restart.
+	if err := h.checkWatches(request.Namespace); err != nil {
+		// A denial and a redirect both rely on KICK, which could not run the restart. Without a first list, KICK has checked nothing.
+		reliesOnKick := admissionResultOf(response) == report.AdmissionDenied || len(response.Patches) > 0
+		if reliesOnKick || errors.Is(err, watchhealth.ErrNotListed) {
 			response = admission.Errored(http.StatusServiceUnavailable, fmt.Errorf("KICK has no current view of the cluster: %w", err))
 		}
 	}

@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/internal/cluster/watchhealth"
 )
 
 // If the webhook cannot check an update, the failure policy decides. The API server applies that policy on an HTTP error.
@@ -35,6 +37,7 @@ func TestTheGuardDeniesOnlyWhatItHasChecked(t *testing.T) {
 		"a restart that KICK could not run later": {interceptor.Funcs{}, unavailable, "alice", http.StatusInternalServerError, false},
 		"a restart that is allowed anyway":        {interceptor.Funcs{}, unavailable, "root", http.StatusOK, true},
 		"policies that cannot be read":            {unreadable, nil, "alice", http.StatusInternalServerError, false},
+		"a namespace that only looks empty":       {interceptor.Funcs{}, watchhealth.ErrNotListed, "root", http.StatusInternalServerError, false},
 		"a panic":                                 {broken, nil, "alice", http.StatusInternalServerError, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -47,7 +50,7 @@ func TestTheGuardDeniesOnlyWhatItHasChecked(t *testing.T) {
 				t.Fatal(err)
 			}
 			hook := withResponseWriter(&admission.Webhook{Handler: failurePolicyHandler{
-				next: newGuard(t, tc.cluster, managingPolicy()), checkWatches: func() error { return tc.watchErr },
+				next: newGuard(t, tc.cluster, managingPolicy()), checkWatches: func(string) error { return tc.watchErr },
 			}})
 			recorder := httptest.NewRecorder()
 			post := httptest.NewRequest(http.MethodPost, guardPath, bytes.NewReader(body))

@@ -37,8 +37,8 @@ type Options struct {
 	Clock Clock
 	// LeaderElection is true if the replicas elect a leader.
 	LeaderElection bool
-	// CheckWatches returns an error while KICK's watches are not healthy. The webhook denies no restart during that time.
-	CheckWatches func() error
+	// CheckWatches returns an error while a watch that covers a namespace is missing. The webhook denies no restart there during that time.
+	CheckWatches func(namespace string) error
 }
 
 // Clock tells the time.

@@ -6,10 +6,14 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers"
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/cluster/certificate"
@@ -58,7 +63,7 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 	}
 	r := &replica{
 		options: o, config: config, sources: &source.Cache{}, traces: traces, ready: readiness.Checks{},
-		clock: servertime.New(process.LocalClock()), watches: watchhealth.New(clock.RealClock{}),
+		clock: servertime.New(process.LocalClock()), watches: watchhealth.New(clock.RealClock{}, o.watchNamespaces...),
 	}
 	config.QPS = float32(o.kubeAPIQPS)
 	config.Burst = o.kubeAPIBurst
@@ -100,7 +105,7 @@ func (r *replica) discover(ctx context.Context) error {
 func (r *replica) setUpManager() error {
 	settings := managerOptions(r.options, r.sources)
 	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.restMapper, nil }
-	settings.Cache.NewInformer = withPagination(r.workloads.WrapNewInformer(settings.Cache.NewInformer))
+	settings.Cache.NewInformer = withPagination(r.withTracking(r.workloads.WrapNewInformer(settings.Cache.NewInformer)))
 	err := r.serveSelfSigned(&settings)
 	if err != nil {
 		return fmt.Errorf("set up the certificate: %w", err)
@@ -108,7 +113,7 @@ func (r *replica) setUpManager() error {
 	if r.mgr, err = ctrl.NewManager(r.config, settings); err != nil {
 		return fmt.Errorf("set up the manager: %w", err)
 	}
-	for _, object := range workload.Objects() { // Every replica watches the workloads, because the webhooks read them too.
+	for _, object := range r.watchedFromTheStart() {
 		if _, err := r.mgr.GetCache().GetInformer(context.Background(), object); err != nil {
 			return fmt.Errorf("set up the cache of %T: %w", object, err)
 		}
@@ -124,11 +129,29 @@ func (r *replica) setUpManager() error {
 		}
 	}
 	r.ready.Add("caches", readiness.CachesSynced(r.mgr.GetCache()))
-	r.ready.Add("watches", r.watches.Check)
+	r.ready.Add("watches", func(*http.Request) error { return r.watches.Check(metav1.NamespaceAll) })
 	if !r.options.webhook {
 		return nil
 	}
 	return r.addWebhooks()
+}
+
+// withTracking keeps a namespace that KICK may not read from delaying the start of the manager.
+func (r *replica) withTracking(next workload.NewInformer) workload.NewInformer {
+	return func(lists cache.ListerWatcher, example runtime.Object, resync time.Duration, indexes cache.Indexers) cache.SharedIndexInformer {
+		return r.watches.NewInformer(lists, func(tracked cache.ListerWatcher) cache.SharedIndexInformer {
+			return next(tracked, example, resync, indexes)
+		})
+	}
+}
+
+// watchedFromTheStart returns the kinds that every replica watches. The webhooks read the workloads. Some controllers read requests without
+// watching them, and have to know beforehand in which namespaces that list is forbidden.
+func (r *replica) watchedFromTheStart() []client.Object {
+	if len(r.options.watchNamespaces) == 0 {
+		return workload.Objects()
+	}
+	return append(workload.Objects(), &v1alpha1.KickRequest{})
 }
 
 func (r *replica) addControllers() error {
@@ -148,8 +171,7 @@ func (r *replica) addControllers() error {
 		Notifications:         o.notifications,
 		Traces:                r.traces,
 		Clock:                 r.clock,
-		CheckWatches:          func() error { return r.watches.Check(nil) },
-		CheckPolicyWatches:    func(string) error { return r.watches.CheckPolicies() },
+		Watches:               r.watches,
 		CheckWebhooks:         r.webhookCheck(),
 	})
 }
@@ -166,7 +188,8 @@ func (r *replica) webhookCheck() func(context.Context) error {
 				return err
 			}
 		}
-		return health.CallWebhook(ctx, r.mgr.GetClient(), append(slices.Clip(o.watchNamespaces), o.namespace)[0])
+		working := slices.DeleteFunc(slices.Clone(o.watchNamespaces), func(name string) bool { return r.watches.CheckOwn(name) != nil })
+		return health.CallWebhook(ctx, r.mgr.GetClient(), append(working, o.namespace)[0])
 	}
 }
 
@@ -186,7 +209,7 @@ func (r *replica) addWebhooks() error {
 		Exempt:          o.exempt,
 		Clock:           r.clock,
 		LeaderElection:  o.leaderElect,
-		CheckWatches:    func() error { return r.watches.Check(nil) },
+		CheckWatches:    r.watches.Check,
 	})
 	expiry := certificate.ExpiryIn(o.webhookCertDir)
 	if r.certificates != nil {

@@ -16,13 +16,13 @@ import (
 // watchedIntegration is an integration with the availability of its kinds.
 type watchedIntegration struct {
 	*integration.Integration
-	availability func(context.Context) dynamiccache.Availability
+	availability func(ctx context.Context, namespace string) dynamiccache.Availability
 }
 
 // AddIntegration makes the policies that request an integration show its availability. Call it before the controller starts, and call
 // onChange whenever the availability has changed.
 func (r *Controller) AddIntegration(
-	in *integration.Integration, availability func(context.Context) dynamiccache.Availability,
+	in *integration.Integration, availability func(ctx context.Context, namespace string) dynamiccache.Availability,
 ) (onChange func(context.Context)) {
 	r.integrations = append(r.integrations, watchedIntegration{in, availability})
 	return func(ctx context.Context) {
@@ -46,7 +46,7 @@ func (r *Controller) setIntegrationsCondition(ctx context.Context, status *v1alp
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionIntegrationsAvailable)
 		return
 	}
-	condition := integrationsAvailable(ctx, requested)
+	condition := integrationsAvailable(ctx, current.GetNamespace(), requested)
 	r.setCondition(status, current, condition)
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready.Reason == v1alpha1.ReasonSucceeded && condition.Status == metav1.ConditionFalse {
@@ -55,11 +55,11 @@ func (r *Controller) setIntegrationsCondition(ctx context.Context, status *v1alp
 	}
 }
 
-func integrationsAvailable(ctx context.Context, requested []watchedIntegration) metav1.Condition {
+func integrationsAvailable(ctx context.Context, namespace string, requested []watchedIntegration) metav1.Condition {
 	condition := newCondition(v1alpha1.ConditionIntegrationsAvailable, true, v1alpha1.ReasonAvailable, "")
 	messages := make([]string, len(requested))
 	for i, w := range requested {
-		switch availability := w.availability(ctx); availability.State {
+		switch availability := w.availability(ctx, namespace); availability.State {
 		case dynamiccache.Readable:
 			messages[i] = "KICK follows " + w.Name
 		case dynamiccache.Absent:

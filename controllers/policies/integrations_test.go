@@ -14,7 +14,9 @@ import (
 
 func TestOneMissingIntegrationMakesTheConditionFalse(t *testing.T) {
 	in := func(f *integration.Integration, state dynamiccache.State) watchedIntegration {
-		return watchedIntegration{f, func(context.Context) dynamiccache.Availability { return dynamiccache.Availability{State: state} }}
+		return watchedIntegration{f, func(context.Context, string) dynamiccache.Availability {
+			return dynamiccache.Availability{State: state}
+		}}
 	}
 	for _, tc := range []struct {
 		rollouts, csi dynamiccache.State
@@ -27,7 +29,7 @@ func TestOneMissingIntegrationMakesTheConditionFalse(t *testing.T) {
 		{dynamiccache.Absent, dynamiccache.Readable, metav1.ConditionFalse, v1alpha1.ReasonNotInstalled, "install Argo Rollouts"},
 		{dynamiccache.Pending, dynamiccache.Forbidden, metav1.ConditionFalse, v1alpha1.ReasonRightsMissing, "secretsStoreCSI.enabled"},
 	} {
-		got := integrationsAvailable(t.Context(), []watchedIntegration{in(integration.ArgoRollouts, tc.rollouts), in(integration.SecretsStoreCSI, tc.csi)})
+		got := integrationsAvailable(t.Context(), "shop", []watchedIntegration{in(integration.ArgoRollouts, tc.rollouts), in(integration.SecretsStoreCSI, tc.csi)})
 		if got.Status != tc.status || got.Reason != tc.reason || !strings.Contains(got.Message, tc.says) {
 			t.Errorf("%+v: got %+v", tc, got)
 		}

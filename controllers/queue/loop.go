@@ -37,6 +37,25 @@ type Loop[K comparable] struct {
 	feeds []ctrlsource.TypedSource[K]
 }
 
+// postponeFor is how long a key waits before its namespace is checked again.
+const postponeFor = 5 * time.Second
+
+// OnlyWhere returns a loop that postpones the keys of a namespace until that namespace is ready.
+func (l Loop[K]) OnlyWhere(ready func(ctx context.Context, namespace string) (bool, error)) Loop[K] {
+	next := l.Reconciler
+	l.Reconciler = reconcile.TypedFunc[K](func(ctx context.Context, key K) (ctrl.Result, error) {
+		switch isReady, err := ready(ctx, l.Namespace(key)); {
+		case err != nil:
+			return ctrl.Result{}, err
+		case !isReady:
+			return ctrl.Result{RequeueAfter: postponeFor}, nil
+		default:
+			return next.Reconcile(ctx, key)
+		}
+	})
+	return l
+}
+
 // AddTo makes the manager run the controller while the manager is the leader.
 func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 	log := mgr.GetLogger().WithValues("controller", l.Name)

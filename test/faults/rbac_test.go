@@ -111,6 +111,19 @@ func grantInNamespace(t *testing.T, namespace string) *rbacv1.Role {
 	return role
 }
 
+// namespacedCredentials returns a token of the account. The first call creates the account, with its permissions in KICK's namespace.
+func namespacedCredentials(t *testing.T) string {
+	t.Helper()
+	account := &corev1.ServiceAccount{ObjectMeta: named(ownNamespace, namespacedAccount)}
+	if k8s.Get(t.Context(), client.ObjectKeyFromObject(account), account) != nil {
+		must(t, create(t.Context(), account, binding(named(ownNamespace, "kick-narrow-own"), roleName)))
+		grantInNamespace(t, ownNamespace)
+	}
+	credentials, err := tokenOf(t.Context(), account)
+	must(t, err)
+	return credentials
+}
+
 // binding lets the account have a Role.
 func binding(meta metav1.ObjectMeta, role string) *rbacv1.RoleBinding {
 	return &rbacv1.RoleBinding{
@@ -153,11 +166,7 @@ func newNamespacedFixture(t *testing.T, credentials, name string) *namespacedFix
 // KICK reports a permission that it loses in one namespace, and goes on in the other namespaces. It catches up without a restart when the
 // permission returns. The test revokes several permissions at once, each in another namespace.
 func TestAPermissionIsRevokedInOneNamespace(t *testing.T) {
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: ownNamespace, Name: namespacedAccount}}
-	must(t, create(t.Context(), account, binding(metav1.ObjectMeta{Namespace: ownNamespace, Name: "kick-narrow-own"}, roleName)))
-	grantInNamespace(t, ownNamespace)
-	credentials, err := tokenOf(t.Context(), account)
-	must(t, err)
+	credentials := namespacedCredentials(t)
 	w := newNamespacedFixture(t, credentials, "manager")
 	user := "system:serviceaccount:" + ownNamespace + ":" + namespacedAccount
 	var todo []int

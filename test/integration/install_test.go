@@ -302,6 +302,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		Expect(beyond).To(BeEmpty())
 	}, NodeTimeout(pollTimeout*6))
 
+	itSurvivesADeletedNamespace()
+
 	It("for some namespaces keeps the key of the fingerprints, which is in none of them", func(ctx SpecContext) {
 		home := newNamespace(ctx)
 		namespace := newNamespace(ctx)

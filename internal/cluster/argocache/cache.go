@@ -93,18 +93,18 @@ func (c *Cache) neededAnywhere(ctx context.Context) (bool, error) {
 	return c.Needed(ctx, metav1.NamespaceAll)
 }
 
-// Availability says whether KICK can manage Rollouts. It waits for the first lists.
-func (c *Cache) Availability(ctx context.Context) dynamiccache.Availability {
-	if found := c.rollouts.WaitForSync(ctx); found.State != dynamiccache.Readable {
+// Availability says whether KICK can manage Rollouts in a namespace. It waits for the first lists.
+func (c *Cache) Availability(ctx context.Context, namespace string) dynamiccache.Availability {
+	if found := c.rollouts.WaitForSync(ctx, namespace); found.State != dynamiccache.Readable {
 		return found
 	}
-	return c.replicaSets.WaitForSync(ctx)
+	return c.replicaSets.WaitForSync(ctx, namespace)
 }
 
 // readable reports whether Rollouts can be read, and fails while a list is in progress. Continuing without the Rollouts could skip a canary
 // that is a Rollout.
-func (c *Cache) readable(ctx context.Context) (bool, error) {
-	found := c.Availability(ctx)
+func (c *Cache) readable(ctx context.Context, namespace string) (bool, error) {
+	found := c.Availability(ctx, namespace)
 	if found.State == dynamiccache.Pending {
 		return false, errors.New(found.Message)
 	}
@@ -113,7 +113,7 @@ func (c *Cache) readable(ctx context.Context) (bool, error) {
 
 // Get implements workload.ArgoRolloutStore.
 func (c *Cache) Get(ctx context.Context, key workload.Key) (*workload.Rollout, error) {
-	if readable, err := c.readable(ctx); !readable {
+	if readable, err := c.readable(ctx, key.Namespace); !readable {
 		return nil, err
 	}
 	return c.withReplicaSets(c.rollouts.Get(key.Namespace, key.Name)), nil
@@ -121,12 +121,12 @@ func (c *Cache) Get(ctx context.Context, key workload.Key) (*workload.Rollout, e
 
 // List implements workload.ArgoRolloutStore. The list is empty if no policy of the cluster has ever selected the kind.
 func (c *Cache) List(ctx context.Context, namespace string) (rollouts []*workload.Rollout, err error) {
-	if c.replicaSets.Availability().State != dynamiccache.Readable {
+	if c.replicaSets.Availability(namespace).State != dynamiccache.Readable {
 		if needed, err := c.Needed(ctx, namespace); !needed {
 			return nil, err
 		}
 	}
-	if readable, err := c.readable(ctx); !readable {
+	if readable, err := c.readable(ctx, namespace); !readable {
 		return nil, err
 	}
 	for _, object := range c.rollouts.In(namespace) {
@@ -139,7 +139,7 @@ func (c *Cache) List(ctx context.Context, namespace string) (rollouts []*workloa
 // Referencing implements workload.ArgoRolloutStore. It repeats a discovery that is older than the Deployment, because the CRD may have been
 // installed together with the Deployment.
 func (c *Cache) Referencing(ctx context.Context, deployment *workload.Workload) (*workload.Rollout, error) {
-	found := c.rollouts.WaitForSyncSince(ctx, deployment.Object().GetCreationTimestamp().Time)
+	found := c.rollouts.WaitForSyncSince(ctx, deployment.Object().GetCreationTimestamp().Time, deployment.Key.Namespace)
 	referencing := c.rollouts.ByIndex(byWorkloadRef, deployment.Key.Namespace+"/"+deployment.Key.Name)
 	switch {
 	case len(referencing) > 0:

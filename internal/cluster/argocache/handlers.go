@@ -42,7 +42,7 @@ func (c *Cache) Replay(ctx context.Context) {
 }
 
 func (c *Cache) notify(ctx context.Context, object any, deleted bool) {
-	if r := c.withReplicaSets(object); r != nil && c.replicaSets.Availability().State == dynamiccache.Readable {
+	if r := c.withReplicaSets(object); r != nil && c.replicaSets.Availability(r.Namespace).State == dynamiccache.Readable {
 		c.OnChange(ctx, r, deleted)
 	}
 }

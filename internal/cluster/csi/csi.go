@@ -69,15 +69,15 @@ func (c *Cache) handleChange(ctx context.Context, before, after any) {
 	}
 }
 
-// Availability says whether the statuses can be read. It waits for the first list.
-func (c *Cache) Availability(ctx context.Context) dynamiccache.Availability {
-	return c.watch.WaitForSync(ctx)
+// Availability says whether the statuses can be read in a namespace. It waits for the first list.
+func (c *Cache) Availability(ctx context.Context, namespace string) dynamiccache.Availability {
+	return c.watch.WaitForSync(ctx, namespace)
 }
 
 // In returns the statuses of a namespace.
 func (c *Cache) In(ctx context.Context, namespace string) (csi.Report, error) {
 	report := csi.Report{Watched: true}
-	if availability := c.watch.WaitForSync(ctx); availability.State != dynamiccache.Readable {
+	if availability := c.watch.WaitForSync(ctx, namespace); availability.State != dynamiccache.Readable {
 		report.Unavailable = availability.Message
 		return report, nil
 	}

@@ -28,6 +28,8 @@ type namespaceReflector struct {
 	listed, watched bool
 }
 
+func (r *namespaceReflector) forbidden() bool { return r.forbiddenErr != nil }
+
 // run fills the cache until the context ends. After a failure other than Forbidden or Unauthorized the cache stays in use.
 func (r *namespaceReflector) run(ctx context.Context) {
 	name := r.watch.kind.Resource.GroupResource().String()
@@ -64,7 +66,7 @@ func (r *namespaceReflector) withSelectors(options metav1.ListOptions) metav1.Li
 // objects.
 func (r *namespaceReflector) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 	r.watch.mu.Lock()
-	forbidden := r.forbiddenErr != nil
+	forbidden := r.forbidden()
 	r.watch.mu.Unlock()
 	if forbidden {
 		probe, err := r.client.Watch(ctx, r.withSelectors(metav1.ListOptions{}))

@@ -66,19 +66,37 @@ func newWatch(watcher *Watcher, kind Kind) *Watch {
 	return &Watch{kind: kind, watcher: watcher, objects: newIndexer(kind.Indexes), stateChanged: make(chan struct{})}
 }
 
-// Availability returns the current state. It does not wait, and makes no request.
-func (w *Watch) Availability() Availability {
+// Availability returns the current state in some namespaces. Without any, or for the empty name, it leaves out the forbidden namespaces,
+// unless all are forbidden. It does not wait, and makes no request.
+func (w *Watch) Availability(namespaces ...string) Availability {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.availability()
+	return w.availability(namespaces...)
 }
 
-func (w *Watch) availability() Availability {
+// permitted returns the reflectors that are not forbidden. w.mu is held.
+func (w *Watch) permitted() []*namespaceReflector {
+	return slices.DeleteFunc(slices.Clone(w.reflectors), (*namespaceReflector).forbidden)
+}
+
+// reflectorsOf returns the reflectors that decide the Availability. w.mu is held.
+func (w *Watch) reflectorsOf(namespaces []string) []*namespaceReflector {
+	elsewhere := func(r *namespaceReflector) bool { return !slices.Contains(namespaces, r.namespace) }
+	if own := slices.DeleteFunc(slices.Clone(w.reflectors), elsewhere); len(own) > 0 {
+		return own
+	}
+	if permitted := w.permitted(); len(permitted) > 0 {
+		return permitted
+	}
+	return w.reflectors
+}
+
+func (w *Watch) availability(namespaces ...string) Availability {
 	name := w.kind.Resource.GroupResource().String()
-	switch {
-	case slices.ContainsFunc(w.reflectors, func(r *namespaceReflector) bool { return r.forbiddenErr != nil }):
+	switch reflectors := w.reflectorsOf(namespaces); {
+	case slices.ContainsFunc(reflectors, (*namespaceReflector).forbidden):
 		return Availability{Forbidden, "KICK does not have permission to list or watch " + name}
-	case slices.ContainsFunc(w.reflectors, func(r *namespaceReflector) bool { return !r.listed || !r.watched }):
+	case slices.ContainsFunc(reflectors, func(r *namespaceReflector) bool { return !r.listed || !r.watched }):
 		return Availability{Pending, name + " are being listed"}
 	case len(w.reflectors) > 0:
 		return Availability{State: Readable}
@@ -89,8 +107,8 @@ func (w *Watch) availability() Availability {
 	}
 }
 
-// ForbiddenError returns the API server's error while the state is Forbidden. The error distinguishes a missing permission from rejected
-// credentials.
+// ForbiddenError returns the API server's error while a namespace is Forbidden. The error distinguishes a missing permission from
+// rejected credentials.
 func (w *Watch) ForbiddenError() (err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -101,15 +119,15 @@ func (w *Watch) ForbiddenError() (err error) {
 }
 
 // WaitForSync waits a few seconds at most for the discovery and the first list. It discovers the kind even if the kind is not wanted,
-// unless a recent discovery found that the API server does not serve it.
-func (w *Watch) WaitForSync(ctx context.Context) Availability {
-	return w.WaitForSyncSince(ctx, time.Time{})
+// unless a recent discovery found that the API server does not serve it. It returns the Availability in the namespaces.
+func (w *Watch) WaitForSync(ctx context.Context, namespaces ...string) Availability {
+	return w.WaitForSyncSince(ctx, time.Time{}, namespaces...)
 }
 
 // WaitForSyncSince is like WaitForSync, but also repeats a discovery that ran before since.
-func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availability {
+func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time, namespaces ...string) Availability {
 	w.mu.Lock()
-	current := w.availability()
+	current := w.availability(namespaces...)
 	stateChanged := w.stateChanged
 	outdated := w.discoveredAt.Before(since) && w.watcher.clock.Since(since) >= 0
 	needsDiscovery := current.State == Pending || outdated || w.watcher.clock.Since(w.discoveredAt) >= discoveryPeriod
@@ -127,10 +145,10 @@ func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availabil
 		select {
 		case <-stateChanged:
 		case <-ctx.Done():
-			return w.Availability()
+			return w.Availability(namespaces...)
 		}
 		w.mu.Lock()
-		current = w.availability()
+		current = w.availability(namespaces...)
 		stateChanged = w.stateChanged
 		listing := current.State == Pending && len(w.reflectors) > 0
 		w.mu.Unlock()
@@ -144,23 +162,26 @@ func (w *Watch) WaitForSyncSince(ctx context.Context, since time.Time) Availabil
 func (w *Watch) update(ctx context.Context, change func()) {
 	w.mu.Lock()
 	before := w.availability().State
+	forbiddenBefore := len(w.reflectors) - len(w.permitted())
 	change()
+	forbiddenAfter := len(w.reflectors) - len(w.permitted())
 	after := w.availability()
 	close(w.stateChanged)
 	w.stateChanged = make(chan struct{})
 	w.mu.Unlock()
-	if before == after.State {
+	if before == after.State && forbiddenBefore == forbiddenAfter {
 		return
 	}
 	log := ctrl.LoggerFrom(ctx).WithValues("resource", w.kind.Resource.GroupResource().String())
-	switch after.State {
-	case Readable:
-		log.Info("watching")
-	case Absent:
-		log.Info("not watching an optional resource", "reason", after.Message)
-	case Forbidden: // The API server's answer names the account and the exact permission.
+	switch {
+	case after.State == Forbidden: // The API server's answer names the account and the exact permission.
 		log.Info("not watching an optional resource", "reason", after.Message, "error", w.ForbiddenError())
-	case Pending:
+	case forbiddenAfter > 0:
+		log.Info("not watching an optional resource in some namespaces", "error", w.ForbiddenError())
+	case after.State == Readable:
+		log.Info("watching")
+	case after.State == Absent:
+		log.Info("not watching an optional resource", "reason", after.Message)
 	}
 	if w.kind.OnAvailabilityChange != nil {
 		w.kind.OnAvailabilityChange(ctx)

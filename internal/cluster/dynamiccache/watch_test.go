@@ -1,6 +1,7 @@
 package dynamiccache
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,7 +67,7 @@ func newFixture(t *testing.T, kind Kind) *fixture {
 	f.client.PrependWatchReactor("*", func(action clienttesting.Action) (bool, watch.Interface, error) {
 		f.stateMu.Lock()
 		defer f.stateMu.Unlock()
-		if err := f.errByVerb["watch"]; err != nil {
+		if err := cmp.Or(f.errByVerb["watch"], f.errByVerb["watch in "+action.GetNamespace()]); err != nil {
 			return true, nil, err
 		}
 		events, err := f.client.Tracker().Watch(lamps, action.GetNamespace())
@@ -276,5 +277,17 @@ func TestAForbiddenWatchIsRetriedWithoutAList(t *testing.T) {
 	f.eventually("retried", func() bool { return len(f.client.Actions()) >= 3 })
 	if retry := f.client.Actions()[2]; retry.GetVerb() != "watch" {
 		t.Errorf("retried with %v", retry)
+	}
+}
+
+func TestAForbiddenNamespaceLeavesTheOthersReadable(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, Kind{Namespaces: []string{"hall", "cellar"}})
+	f.setResponses(true, map[string]error{"watch in cellar": apierrors.NewForbidden(lamps.GroupResource(), "", errors.New("no Role"))})
+	f.expectSyncState(Readable)
+	for namespace, want := range map[string]State{"hall": Readable, "cellar": Forbidden} {
+		if got := f.WaitForSync(t.Context(), namespace); got.State != want {
+			t.Errorf("%s: %+v, want state %d", namespace, got, want)
+		}
 	}
 }

@@ -59,7 +59,7 @@ func newFixture(t *testing.T, options Options, objects ...*unstructured.Unstruct
 	client.PrependReactor("*", "*", func(action clienttesting.Action) (bool, runtime.Object, error) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if f.forbidden[action.GetResource().Resource] {
+		if f.forbidden[action.GetResource().Resource] || f.forbidden["namespace "+action.GetNamespace()] {
 			return true, nil, apierrors.NewForbidden(action.GetResource().GroupResource(), "", errors.New("no right"))
 		}
 		return false, nil, nil

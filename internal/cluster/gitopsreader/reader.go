@@ -89,12 +89,39 @@ func (r *Reader) Facts(ctx context.Context, w *workload.Workload, providers []v1
 	facts.ArgoCD = r.watches.argoCD(&facts.Workload, r.availability(v1alpha1.ProviderArgoCD))
 	facts.ArgoCD.LocalDestinations = r.options.LocalDestinations
 	facts.Flux = r.watches.flux(&facts.Workload, r.availability(v1alpha1.ProviderFlux))
+	argoCD, flux := namespacesOf(&facts)
+	if facts.ArgoCD.Presence == gitops.Available {
+		facts.ArgoCD.Availability = r.availability(v1alpha1.ProviderArgoCD, append(argoCD, r.options.ArgoCDNamespaces...)...)
+	}
+	if facts.Flux.Presence == gitops.Available {
+		facts.Flux.Availability = r.availability(v1alpha1.ProviderFlux, flux...)
+	}
 	return facts
 }
 
-// availability of a tool, and where its objects are read.
-func (r *Reader) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
-	availability := r.watches.availability(provider)
+// namespacesOf lists where KICK has to be able to read each tool for a workload: in its namespace, and in those of its possible owners.
+func namespacesOf(facts *gitops.Facts) (argoCD, flux []string) {
+	argoCD = []string{facts.Workload.Namespace}
+	if id, tracked := gitops.ParseTrackingID(facts.Workload.Annotations[gitops.TrackingAnnotation]); tracked {
+		argoCD = append(argoCD, id.AppNamespace)
+	}
+	for i := range facts.ArgoCD.Applications {
+		a := &facts.ArgoCD.Applications[i]
+		argoCD = append(argoCD, a.Namespace, a.ControllerNamespace)
+	}
+	flux = []string{facts.Workload.Namespace}
+	for _, claim := range gitops.FluxOwnersFromLabels(facts.Workload) {
+		flux = append(flux, claim.Namespace)
+	}
+	for i := range facts.Flux.Objects {
+		flux = append(flux, facts.Flux.Objects[i].Namespace)
+	}
+	return argoCD, flux
+}
+
+// availability of a tool in some namespaces, and where its objects are read.
+func (r *Reader) availability(provider v1alpha1.GitOpsProvider, namespaces ...string) gitops.Availability {
+	availability := r.watches.availability(provider, namespaces...)
 	availability.WatchedNamespaces = r.namespaces()
 	return availability
 }

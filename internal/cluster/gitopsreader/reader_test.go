@@ -261,3 +261,16 @@ func TestFactsWaitForTheFirstDiscovery(t *testing.T) {
 		t.Errorf("%+v", facts.ArgoCD)
 	}
 }
+
+func TestAForbiddenNamespaceBlocksOnlyTheWorkloadsThatDependOnIt(t *testing.T) {
+	for forbidden, want := range map[string]gitops.Presence{"bank": gitops.Available, "shop": gitops.Unavailable, "argocd": gitops.Unavailable} {
+		options := Options{Namespaces: []string{"shop", "bank"}, ArgoCDNamespaces: []string{"argocd"}}
+		f := newFixture(t, options, newApplication("argocd", "shop", "", "web"))
+		f.forbidden["namespace "+forbidden] = true
+		f.serve(applicationKind, projectKind)
+		f.expectPresence(v1alpha1.ProviderArgoCD, gitops.Available)
+		if got := f.Facts(t.Context(), newWorkload(t, "web", nil), f.wanted).ArgoCD; got.Presence != want {
+			t.Errorf("without %s: %+v", forbidden, got.Availability)
+		}
+	}
+}

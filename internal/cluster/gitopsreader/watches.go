@@ -68,11 +68,11 @@ func (ws watches) waitForSync(ctx context.Context, providers []v1alpha1.GitOpsPr
 	}
 }
 
-// availability combines the availability of a tool's kinds. Flux may be installed without one of its controllers.
-func (ws watches) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
+// availability combines the availability of a tool's kinds in some namespaces. Flux may be installed without one of its controllers.
+func (ws watches) availability(provider v1alpha1.GitOpsProvider, namespaces ...string) gitops.Availability {
 	presence := gitops.Absent
 	for _, k := range kindsOf([]v1alpha1.GitOpsProvider{provider}) {
-		switch current := ws[k.name].Availability(); {
+		switch current := ws[k.name].Availability(namespaces...); {
 		case k.dependsOn == "" && current.State == dynamiccache.Absent, k.dependsOn != "" && presence == gitops.Absent:
 		case current.State == dynamiccache.Readable:
 			presence = gitops.Available

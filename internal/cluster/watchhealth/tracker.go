@@ -2,6 +2,7 @@
 package watchhealth
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/clock"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -30,26 +32,43 @@ var kickAPIPath = "/apis/" + v1alpha1.GroupVersion.Group + "/"
 // Tracker tracks every watch that passes through its transport. It is safe for concurrent use.
 type Tracker struct {
 	clock clock.PassiveClock
+	// namespaces have watches of their own, which cover no other namespace. Every other watch covers all namespaces.
+	namespaces []string
 
 	mu     sync.Mutex
 	byPath map[string]*state
+	// refused holds the informers whose first list was forbidden, by namespace.
+	refused map[string][]refusedList
 }
 
 // state of the watches of one path of the API.
 type state struct {
+	namespace     string // the namespace that the watches cover, empty for all
 	open          int
 	missingSince  time.Time // when the last watch closed
 	lastAttemptAt time.Time
 	lastError     string
+	// forbidden is true if the last answer was a refusal. awaitsRetry is true if the permission may have been granted since.
+	forbidden, awaitsRetry bool
 }
 
-// New returns a Tracker that has seen no watch yet.
-func New(clock clock.PassiveClock) *Tracker {
-	return &Tracker{clock: clock, byPath: map[string]*state{}}
+// New returns a Tracker that has seen no watch yet. The namespaces are those that KICK manages, none if it watches the whole cluster.
+func New(clock clock.PassiveClock, namespaces ...string) *Tracker {
+	return &Tracker{clock: clock, namespaces: namespaces, byPath: map[string]*state{}, refused: map[string][]refusedList{}}
 }
 
-// Check returns an error that names each watch that is missing, and why as far as is known. It fits healthz.Checker.
-func (t *Tracker) Check(*http.Request) error {
+// Check returns an error while a watch that covers a namespace is missing. The empty name asks for the watches that cover all namespaces.
+func (t *Tracker) Check(namespace string) error {
+	return cmp.Or(t.CheckOwn(namespace), t.missing(metav1.NamespaceAll))
+}
+
+// CheckOwn is Check for the watches that cover this namespace and no other.
+func (t *Tracker) CheckOwn(namespace string) error {
+	return cmp.Or(t.CheckListed(namespace), t.missing(namespace))
+}
+
+// missing returns an error that names each missing watch of a namespace, and why it is missing as far as is known.
+func (t *Tracker) missing(namespace string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.clock.Now()
@@ -57,7 +76,7 @@ func (t *Tracker) Check(*http.Request) error {
 	for _, path := range slices.Sorted(maps.Keys(t.byPath)) {
 		s := t.byPath[path]
 		missingFor := now.Sub(s.missingSince)
-		if s.open > 0 || missingFor < gracePeriod || now.Sub(s.lastAttemptAt) >= stoppedAfter {
+		if s.namespace != namespace || s.open > 0 || missingFor < gracePeriod || now.Sub(s.lastAttemptAt) >= stoppedAfter {
 			continue
 		}
 		missing = append(missing, fmt.Sprintf("%s for %s (%s)", path, missingFor.Truncate(time.Second), s.lastError))
@@ -68,17 +87,24 @@ func (t *Tracker) Check(*http.Request) error {
 	return fmt.Errorf("no watch of %s", strings.Join(missing, ", "))
 }
 
-// CheckPolicies returns an error while a watch of policies is missing. It has no grace period, because a freeze may have begun since.
-func (t *Tracker) CheckPolicies() error {
+// CheckPolicies returns an error while a watch of the policies for a namespace is missing, or has returned ahead of other watches. It has
+// no grace period, because a freeze may have begun since.
+func (t *Tracker) CheckPolicies(namespace string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for path, s := range t.byPath {
-		if strings.HasSuffix(path, "kickpolicies") && s.open == 0 {
+		switch covers := s.namespace == namespace || s.namespace == metav1.NamespaceAll; {
+		case !covers, s.open > 0:
+		case isOfPolicies(path):
 			return fmt.Errorf("no watch of %s (%s), so KICK might miss a freeze", path, s.lastError)
+		case s.awaitsRetry:
+			return fmt.Errorf("no watch of %s yet, after KICK's permissions were restored", path)
 		}
 	}
 	return nil
 }
+
+func isOfPolicies(path string) bool { return strings.HasSuffix(path, "kickpolicies") }
 
 // Wrap returns a transport that reports the watches passing through. It fits rest.Config.Wrap.
 func (t *Tracker) Wrap(next http.RoundTripper) http.RoundTripper {
@@ -106,7 +132,13 @@ func (t *trackingTransport) RoundTrip(request *http.Request) (*http.Response, er
 	}
 	t.tracker.update(path, (*state).recordAttempt)
 	response, err := t.next.RoundTrip(request)
-	t.tracker.update(path, func(s *state, _ time.Time) { s.recordResponse(request, response, err) })
+	t.tracker.update(path, func(s *state, _ time.Time) {
+		wasForbidden := s.forbidden
+		s.recordResponse(request, response, err)
+		if isOfPolicies(path) && wasForbidden && !s.forbidden {
+			t.tracker.awaitRetries(s.namespace)
+		}
+	})
 	if err == nil && response.StatusCode == http.StatusOK {
 		response.Body = &body{ReadCloser: response.Body, onEnd: sync.OnceFunc(func() {
 			t.tracker.update(path, func(s *state, now time.Time) { s.recordClose(request, now) })
@@ -123,9 +155,28 @@ func (t *Tracker) update(path string, change func(s *state, now time.Time)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.byPath[path] == nil {
-		t.byPath[path] = &state{}
+		t.byPath[path] = &state{namespace: t.namespaceOf(path)}
 	}
 	change(t.byPath[path], t.clock.Now())
+}
+
+// namespaceOf returns the namespace that the watches of a path cover, empty for all.
+func (t *Tracker) namespaceOf(path string) string {
+	_, rest, _ := strings.Cut(path, "/namespaces/")
+	if namespace, _, _ := strings.Cut(rest, "/"); slices.Contains(t.namespaces, namespace) {
+		return namespace
+	}
+	return metav1.NamespaceAll
+}
+
+// awaitRetries notes that the permissions for a namespace are back. Each watch finds that out at its own next attempt, and KICK must not
+// restart without the PodDisruptionBudgets just because their watch comes last. The caller holds the lock.
+func (t *Tracker) awaitRetries(namespace string) {
+	for _, s := range t.byPath {
+		if s.namespace == namespace {
+			s.awaitsRetry = s.forbidden
+		}
+	}
 }
 
 func (s *state) recordAttempt(now time.Time) {
@@ -136,6 +187,10 @@ func (s *state) recordAttempt(now time.Time) {
 }
 
 func (s *state) recordResponse(request *http.Request, response *http.Response, err error) {
+	if err == nil && slices.Contains([]int{http.StatusOK, http.StatusForbidden, http.StatusNotFound}, response.StatusCode) {
+		s.forbidden = response.StatusCode == http.StatusForbidden
+		s.awaitsRetry = false
+	}
 	switch {
 	case err != nil:
 		s.lastError = err.Error()

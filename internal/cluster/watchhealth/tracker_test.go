@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -88,7 +89,7 @@ func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 				}
 				clock.SetTime(clock.Now().Add(s.after))
 			}
-			err := watches.Check(nil)
+			err := watches.Check("")
 			unexpected := (err != nil) != (tc.want != "")
 			wrongMessage := err != nil && !strings.Contains(err.Error(), tc.want)
 			if unexpected || wrongMessage {
@@ -102,12 +103,62 @@ func TestAMissingWatchOfPoliciesIsNamedAtOnce(t *testing.T) {
 	for path, blocks := range map[string]bool{"/apis/kick.dev/v1alpha1/clusterkickpolicies": true, secretsPath: false} {
 		watches := watchhealth.New(testclock.NewFakePassiveClock(time.Unix(1e9, 0)))
 		response, err := watches.Wrap(&statusCodes{http.StatusOK}).RoundTrip(httptest.NewRequest(http.MethodGet, path+"?watch=true", http.NoBody))
-		if err := errors.Join(err, watches.CheckPolicies()); err != nil {
+		if err := errors.Join(err, watches.CheckPolicies("shop")); err != nil {
 			t.Fatalf("%s is watched: %v", path, err)
 		}
 		_ = response.Body.Close()
-		if err := watches.CheckPolicies(); (err != nil) != blocks {
+		if err := watches.CheckPolicies("shop"); (err != nil) != blocks {
 			t.Errorf("the watch of %s has ended: %v", path, err)
+		}
+	}
+}
+
+// answer makes one attempt to watch a path. A watch that opens lasts until the test ends.
+func answer(t *testing.T, watches *watchhealth.Tracker, path string, code int) {
+	t.Helper()
+	response, err := watches.Wrap(&statusCodes{code}).RoundTrip(httptest.NewRequest(http.MethodGet, path+"?watch=true", http.NoBody))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = response.Body.Close() })
+}
+
+func TestAMissingWatchBlocksTheNamespacesThatItCovers(t *testing.T) {
+	all := []string{"", "shop", "bank"}
+	for path, blocked := range map[string][]string{
+		"namespaces/shop/kickpolicies":        {"shop"},
+		"namespaces/kick-system/kickpolicies": all,
+		"kickpolicies":                        all,
+		"clusterkickpolicies":                 all,
+	} {
+		clock := testclock.NewFakePassiveClock(time.Unix(1e9, 0))
+		watches := watchhealth.New(clock, "shop", "bank")
+		answer(t, watches, "/apis/kick.dev/v1alpha1/"+path, http.StatusForbidden)
+		clock.SetTime(clock.Now().Add(time.Minute))
+		for _, namespace := range all {
+			for _, err := range []error{watches.Check(namespace), watches.CheckPolicies(namespace)} {
+				if (err != nil) != slices.Contains(blocked, namespace) {
+					t.Errorf("without %s, namespace %q has the error %v", path, namespace, err)
+				}
+			}
+		}
+	}
+}
+
+func TestRestoredPermissionsCountOnceEveryWatchHasTriedAgain(t *testing.T) {
+	const policies = "/apis/kick.dev/v1alpha1/namespaces/shop/kickpolicies"
+	const budgets = "/apis/policy/v1/namespaces/shop/poddisruptionbudgets"
+	for _, retry := range []int{http.StatusOK, http.StatusForbidden} {
+		watches := watchhealth.New(testclock.NewFakePassiveClock(time.Unix(1e9, 0)), "shop")
+		answer(t, watches, policies, http.StatusForbidden)
+		answer(t, watches, budgets, http.StatusForbidden)
+		answer(t, watches, policies, http.StatusOK)
+		if watches.CheckPolicies("shop") == nil {
+			t.Error("a restart may begin without the budgets")
+		}
+		answer(t, watches, budgets, retry)
+		if err := watches.CheckPolicies("shop"); err != nil {
+			t.Errorf("after a retry with %d: %v", retry, err)
 		}
 	}
 }

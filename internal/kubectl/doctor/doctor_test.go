@@ -120,7 +120,7 @@ func healthy(t *testing.T) *fakeCluster {
 	return &fakeCluster{
 		objects: []client.Object{
 			manager, lease, registration, mutating, certificate, ledger, named(&corev1.Secret{}, kickNamespace, "kick-fingerprint-key"),
-			named(&v1alpha1.KickPolicy{}, "shop", "web"),
+			named(&v1alpha1.KickPolicy{}, "shop", "web"), named(&corev1.Namespace{}, "", "shop"), named(&corev1.Namespace{}, "", "bank"),
 		},
 		version: "v1.37.2",
 		resources: []*metav1.APIResourceList{{GroupVersion: "kick.dev/v1alpha1", APIResources: []metav1.APIResource{

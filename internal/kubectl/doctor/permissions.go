@@ -84,6 +84,7 @@ func checkPermissions(ctx context.Context, c *checker) {
 			"%s: changes to Secrets restart nothing, and KICK cannot send notifications or see Helm releases that are stored in Secrets",
 			policy.SecretsNotFollowed)
 	}
+	c.reportDeletedNamespaces(ctx)
 	if needed := c.requiredPermissions(); c.checkGranted(ctx, needed, "", rolesFix) {
 		c.ok("%s has the %d RBAC permissions it needs", c.serviceAccountUser(), len(needed))
 	}
@@ -104,8 +105,9 @@ func (c *checker) checkGranted(ctx context.Context, needed []permission, prefix,
 		return false // checkPermissions says why.
 	}
 	var missing []string
+	existing, _ := c.splitNamespaces(ctx)
 	for _, p := range needed {
-		where := c.namespaces()
+		where := existing
 		if p.Namespace != "" {
 			where = []string{p.Namespace}
 		}

@@ -33,10 +33,10 @@ func TestAScopeLeavesOutASuspensionOfOtherNamespaces(t *testing.T) {
 	stop := named(&v1alpha1.ClusterKickPolicy{}, "", "stop")
 	stop.Spec.Suspend = true
 	stop.Spec.NamespaceSelector.MatchLabels = map[string]string{"stage": "prod"}
-	prod := named(&corev1.Namespace{}, "", "bank")
+	prod := named(&corev1.Namespace{}, "", "vault")
 	prod.Labels = stop.Spec.NamespaceSelector.MatchLabels
 	h.objects = append(h.objects, stop, prod, named(&corev1.Namespace{}, "", "blog"))
-	for scope, want := range map[string]bool{"": true, "bank": true, "blog": false} {
+	for scope, want := range map[string]bool{"": true, "vault": true, "blog": false} {
 		in := h.input(t)
 		in.Scope = scope
 		results := doctor.Run(t.Context(), in)
