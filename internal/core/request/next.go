@@ -21,7 +21,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
-	"github.com/kick-dev/kick/internal/core/trial"
 )
 
 // Settings apply to all requests.
@@ -108,22 +107,6 @@ func (d decision) step() Step {
 		d.transition(step.Stamp != "").Apply(&step.Status)
 	}
 	return d.withTrials(d.markLongWait(step))
-}
-
-// withTrials adds the results of a canary. A patch that KICK had given up may have arrived after all, and then needs its trials again.
-func (d decision) withTrials(step Step) Step {
-	if d.IsCanary() && d.before.CurrentRollout.Draft != nil && step.Stamp == "" {
-		step.tries = requeststatus.Changes(d.before.CurrentRollout.Draft.Sources)
-	}
-	trials, recheckAt := trial.Decision{
-		Facts: d.facts, Assessment: d.Assessment, Status: step.Status, Stamp: step.Stamp, Tries: step.tries, Now: d.now,
-	}.Trials()
-	step.Trials = trials
-	if step.Stamp != "" || len(trials)+len(d.facts.Trials) > 0 {
-		trial.MarkHistory(&step.Status, trials)
-	}
-	step.RecheckAt = timeutil.Earliest(step.RecheckAt, recheckAt)
-	return step
 }
 
 // act maps each situation to its action.
