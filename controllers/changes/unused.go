@@ -33,7 +33,8 @@ func (c *Controller) deleteRecordIfUnused(ctx context.Context, key source.Key) (
 	}
 }
 
-// blocksCopies reports whether a canary has failed with the source, and another namespace still has one of its versions.
+// blocksCopies reports whether a canary has failed with the source, and another namespace still has one of its versions, or
+// relies on that canary and may get the bad version later.
 func (c *Controller) blocksCopies(key source.Key) bool {
 	record := c.Ledger.Get(key)
 	troubled := c.Ledger.Trials(key.Namespace).Of(key.Source).Where(func(trial v1alpha1.Trial) bool { return trial.Troubled })
@@ -41,6 +42,7 @@ func (c *Controller) blocksCopies(key source.Key) bool {
 		return false
 	}
 	recovered := !slices.ContainsFunc(troubled, func(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed })
+	shared := slices.ContainsFunc(troubled, func(trial v1alpha1.Trial) bool { return len(trial.SharedBy) > 0 })
 	return slices.ContainsFunc(c.Ledger.Keys(), func(other source.Key) bool {
 		copied := c.Ledger.Get(other)
 		if other == key || other.Source != key.Source || copied == nil {
@@ -50,7 +52,8 @@ func (c *Controller) blocksCopies(key source.Key) bool {
 		if recovered { // It may have recovered only with a correction that the other namespace lacks.
 			return had && troubled.FailedDuring(period)
 		}
-		return had || slices.Equal(record.Fingerprint, copied.Fingerprint)
+		mayFollow := shared && copied.ChangedAt.Before(record.ChangedAt)
+		return mayFollow || had || slices.Equal(record.Fingerprint, copied.Fingerprint)
 	})
 }
 

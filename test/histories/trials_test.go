@@ -57,6 +57,20 @@ func TestAFailedTrialOutlivesItsNamespace(t *testing.T) {
 			s.c.advance(time.Hour)
 			s.deleteTeam1(first)
 		},
+		"deleted, and the policy is renamed": func(s *scenario, first *workload) {
+			s.deleteTeam1(first)
+			old := address{"ClusterKickPolicy", "copies"}
+			s.c.setClusterPolicy("renamed", s.c.objects[old].(*v1alpha1.ClusterKickPolicy).Spec)
+			s.c.deleteObject(old)
+		},
+		"corrected and deleted, and the bad content comes again": func(s *scenario, first *workload) {
+			s.copyTo("3", "3", first)
+			s.c.advance(time.Hour)
+			s.deleteTeam1(first)
+			s.c.advance(time.Minute)
+			s.copyTo("1", "1", s.w)
+			s.copyTo("2"+string(crashes), "2", s.w)
+		},
 		"deleted before an upgrade": func(s *scenario, first *workload) {
 			s.c.managers[0].stop()
 			s.storeInFirstTrialFormat()
@@ -88,6 +102,19 @@ func TestAFailedTrialOutlivesItsNamespace(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAFailedTrialOutlivesItsNamespaceBeforeTheContentArrivesElsewhere(t *testing.T) {
+	s, first := withCanaryNamespace(t, "team1")
+	s.copyTo("own", "own", s.w)
+	s.c.advance(time.Hour)
+	s.copyTo("2"+string(crashes), "2", first)
+	s.c.advance(time.Hour)
+	s.deleteTeam1(first)
+	s.c.advance(2 * time.Hour)
+	s.copyTo("2"+string(crashes), "2", s.w)
+	s.c.advance(time.Hour)
+	s.expectStalled(v1alpha1.ReasonCanaryFailed, "kubectl kick proceed")
 }
 
 func TestAFailedTrialOutsideTheCanaryNamespacesStaysThere(t *testing.T) {

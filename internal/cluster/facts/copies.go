@@ -69,12 +69,19 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 	if copies.Own.Record == nil {
 		return workload.ErrWorkloadChanged // The cache does not show the namespace yet, or the source was just deleted.
 	}
-	copies.Former = g.formerCopies(copies.Policy, name, namespaces.Items)
-	return nil
+	stored, err := g.Resolver.ListPolicies(ctx, g.Facts.Namespace)
+	var policies []string
+	for _, p := range stored {
+		policies = append(policies, Parsed(p).Name)
+	}
+	copies.Former = g.formerCopies(copies.Policy, policies, name, namespaces.Items)
+	return err
 }
 
 // formerCopies finds in the ledger the trials of namespaces that no longer supply the canaries of a policy.
-func (g *Gathering) formerCopies(p policy.Policy, name sourceref.Source, namespaces []corev1.Namespace) (former []canary.Copy) {
+func (g *Gathering) formerCopies(
+	p policy.Policy, existingPolicies []string, name sourceref.Source, namespaces []corev1.Namespace,
+) (former []canary.Copy) {
 	existing := make(map[string]labels.Set, len(namespaces))
 	for i := range namespaces {
 		existing[namespaces[i].Name] = namespaces[i].Labels
@@ -84,9 +91,10 @@ func (g *Gathering) formerCopies(p policy.Policy, name sourceref.Source, namespa
 		if exists && p.SelectsNamespace(set) && p.IsCanaryNamespace(set) {
 			continue
 		}
-		trials := g.Resolver.trialsIn(namespace).Of(name).SharedBy(p.Name, exists)
+		trials := g.Resolver.trialsIn(namespace).Of(name).SharedBy(p.Name, existingPolicies, exists)
 		if record := g.Resolver.Records.Get(source.Key{Namespace: namespace, Source: name}); record != nil && len(trials) > 0 {
-			former = append(former, canary.Copy{Record: record, SourceConsumers: canary.SourceConsumers{Namespace: namespace, Trials: trials}})
+			consumers := canary.SourceConsumers{Namespace: namespace, Trials: trials}
+			former = append(former, canary.Copy{Record: record, SourceConsumers: consumers})
 		}
 	}
 	return former

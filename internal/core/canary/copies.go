@@ -53,14 +53,17 @@ func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, inp
 	}
 	earlier, reverted := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint)
 	earlierCanaries := c.earlierCanaries(input)
-	if !reverted { // After a revert, the content gets a new attempt.
+	wasGood := earlier.Since.Equal(c.Own.Record.FirstReadAt) || slices.ContainsFunc(earlierCanaries, Peer.passed)
+	isRollback := reverted && wasGood
+	switch {
+	case !reverted:
 		group.Peers = append(group.Peers, earlierCanaries...)
+	case !isRollback && len(candidates) == 0: // After a revert, the content gets a new attempt, if a canary is left to make it.
+		group.Peers = append(group.Peers, Copies{Own: c.Own, Former: c.Former}.earlierCanaries(input)...)
 	}
 	// Outside the canary namespaces, copied content needs a canary that has passed. The exceptions are a rollback to good content, and a
 	// workload that is down and has nothing to lose.
 	noCanary := group.OutsideCanaryNamespaces && !slices.ContainsFunc(group.Peers, func(p Peer) bool { return p.State != NotAffected })
-	wasGood := earlier.Since.Equal(c.Own.Record.FirstReadAt) || slices.ContainsFunc(earlierCanaries, Peer.passed)
-	isRollback := reverted && wasGood
 	if noCanary && input.Available && !isRollback && c.isCopied() {
 		group.Peers = c.expectedCanaries(group.Peers)
 	}

@@ -31,12 +31,12 @@ func (i Input) proceedIn(trials Trials) *v1alpha1.Proceed {
 	return nil
 }
 
-// Trial returns the ID with which a user ends the wait: that of the newest failed trial, or else of the newest running one. It is empty if
-// no awaited canary has a trial.
+// Trial returns the ID with which a user ends the wait: that of the newest failed trial, or else that of the first awaited canary. It is
+// empty if that canary has no trial.
 func (a *Assignment) Trial() string {
 	var newest time.Time
-	for _, peer := range a.WaitsFor {
-		if peer.State == Failed || !a.Failed() {
+	for n, peer := range a.WaitsFor {
+		if peer.State == Failed || n == 0 {
 			newest = timeutil.Latest(newest, peer.RestartedAt)
 		}
 	}
@@ -46,21 +46,26 @@ func (a *Assignment) Trial() string {
 	return v1alpha1.TrialID(newest)
 }
 
-// SkippedBy lists the awaited canaries to which the workload's own spec.proceed applies: those that began no later than the trial that it
-// names. A canary in another namespace needs allNamespaces, for which the webhook checks the permissions of the whole cluster.
+// SkippedBy lists the awaited canaries to which the workload's own spec.proceed applies: the earlier ones that have failed, and last the
+// one that it names. Once that one is skipped, the decision is used up, so it covers no later failure. A canary in another namespace needs
+// allNamespaces, for which the webhook checks the permissions of the whole cluster.
 func (a *Assignment) SkippedBy(proceed *v1alpha1.Proceed, input Input) (skipped []Peer) {
 	if !input.honors(proceed) {
 		return nil
 	}
-	known := slices.Concat(a.WaitsFor, a.passed)
-	named := slices.IndexFunc(known, func(peer Peer) bool { return v1alpha1.TrialID(peer.RestartedAt) == proceed.Stamp })
+	isNamed := func(peer Peer) bool { return v1alpha1.TrialID(peer.RestartedAt) == proceed.Stamp }
+	named := slices.IndexFunc(a.WaitsFor, isNamed)
 	if named < 0 {
 		return nil
 	}
 	for _, peer := range a.WaitsFor {
 		permitted := peer.Namespace == a.Self.Namespace || proceed.AllNamespaces
-		if permitted && !peer.RestartedAt.IsZero() && !peer.RestartedAt.After(known[named].RestartedAt) {
+		switch {
+		case !permitted, peer.RestartedAt.IsZero():
+		case isNamed(peer):
 			skipped = append(skipped, peer)
+		case peer.State == Failed && peer.RestartedAt.Before(a.WaitsFor[named].RestartedAt):
+			skipped = slices.Insert(skipped, 0, peer)
 		}
 	}
 	return skipped

@@ -80,13 +80,15 @@ func (t Trials) FailedDuring(period sourcerecord.Span) bool {
 }
 
 // SharedBy returns the trials on which other namespaces rely under a cluster policy. A trial of an older release does not say so. It
-// counts once its namespace is gone, because nothing shows any more that it was no canary namespace.
-func (t Trials) SharedBy(policy string, namespaceExists bool) Trials {
+// counts once its namespace is gone, because nothing shows any more that it was no canary namespace. A trial whose policies are all
+// gone counts too, because they may only have been renamed.
+func (t Trials) SharedBy(policy string, existing []string, namespaceExists bool) Trials {
 	return t.Where(func(trial v1alpha1.Trial) bool {
 		if len(trial.SharedBy) == 0 {
 			return !trial.Local && !namespaceExists
 		}
-		return slices.Contains(trial.SharedBy, policy)
+		orphaned := !slices.ContainsFunc(trial.SharedBy, func(name string) bool { return slices.Contains(existing, name) })
+		return slices.Contains(trial.SharedBy, policy) || orphaned
 	})
 }
 

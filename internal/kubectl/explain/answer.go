@@ -111,7 +111,7 @@ func answerIfAllIgnored(in Input, r Report) Answer {
 // adviceFor is empty if the reason has no advice of its own.
 func adviceFor(d Decision) string {
 	if d.Reason == v1alpha1.ReasonCanaryFailed && strings.Contains(d.Message, "kubectl kick proceed") {
-		return adviceByReason[d.Reason] + ", or continue anyway with: kubectl kick proceed WORKLOAD"
+		return adviceByReason[d.Reason] + ", or continue anyway with the kubectl kick proceed command above"
 	}
 	return adviceByReason[d.Reason]
 }

@@ -45,10 +45,11 @@ func Proceed(ctx context.Context, s *session.Session, key workload.Key, override
 	if decision.ClusterOverride, err = useClusterOverrideForCanary(ctx, s, group.followers); err != nil {
 		return err
 	}
-	if err := group.writeToCanary(ctx, s, key, decision); err != nil {
+	// The follower goes first, because its decision counts only while it still waits for the trial.
+	if err := group.writeToFollower(ctx, s, key, decision); err != nil {
 		return err
 	}
-	if err := group.writeToFollower(ctx, s, key, decision); err != nil {
+	if err := group.writeToCanary(ctx, s, key, decision); err != nil {
 		return err
 	}
 	for _, follower := range group.followers {
@@ -86,7 +87,7 @@ func (g canaryGroup) writeToFollower(ctx context.Context, s *session.Session, ke
 	decision.Stamp = gate.Trial
 	decision.AllNamespaces = gate.Canary == ""
 	switch err := writeProceed(ctx, s, g.followers[0], decision); {
-	case err == nil, isProceedRefused(err) && g.canary != nil: // The canary has the decision.
+	case err == nil, isProceedRefused(err) && g.canary != nil: // The canary gets the decision.
 		return nil
 	case isProceedRefused(err) && decision.AllNamespaces:
 		return fmt.Errorf("%s waits for a canary that was deleted, or is in a namespace whose KickRequests you cannot read; ask someone "+
