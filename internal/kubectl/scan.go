@@ -40,9 +40,7 @@ func newScan(p *plugin) *cobra.Command {
 			"  kubectl kick scan secret/db -A\n  kubectl kick scan -A --old-value-file leaked.txt\n" +
 			"  kubectl kick scan --namespaces shop,billing --old-value-file old.txt --unrelated 'configmap/*' --state rotation.json",
 		Args: cobra.MaximumNArgs(2),
-		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
-			return options.run(ctx, s, arguments)
-		}),
+		RunE: p.withSession(options.run),
 	}
 	flags := cmd.Flags()
 	options.namespaces.addTo(cmd, "Check all namespaces")
@@ -54,7 +52,7 @@ func newScan(p *plugin) *cobra.Command {
 	return cmd
 }
 
-func (o scanOptions) run(ctx context.Context, s *session.Session, arguments []string) error {
+func (o *scanOptions) run(ctx context.Context, s *session.Session, arguments []string) error {
 	if err := o.values.validate(); err != nil {
 		return err
 	}
@@ -93,7 +91,7 @@ func (o scanOptions) run(ctx context.Context, s *session.Session, arguments []st
 	return nil
 }
 
-func (o scanOptions) prepareRotation(ctx context.Context, s *session.Session, query scan.Query) error {
+func (o *scanOptions) prepareRotation(ctx context.Context, s *session.Session, query scan.Query) error {
 	switch {
 	case query.Source.Name != "":
 		return errors.New("--state covers every Secret and ConfigMap of the namespaces: remove " + query.Source.DisplayName())
@@ -109,7 +107,7 @@ func (o scanOptions) prepareRotation(ctx context.Context, s *session.Session, qu
 	return errors.Join(err, o.write(s, report))
 }
 
-func (o scanOptions) write(s *session.Session, report *scan.Report) error {
+func (o *scanOptions) write(s *session.Session, report *scan.Report) error {
 	report.DropUpToDate()
 	if isEncoded(o.format) {
 		report.Notes = append(report.Notes, session.HealthWarnings(s.HealthAtStart)...)

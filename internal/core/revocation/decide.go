@@ -27,9 +27,8 @@ type Goal struct {
 	Strict bool
 }
 
-func (g Goal) named() bool   { return g.Source.Name != "" }
-func (g Goal) byValue() bool { return g.named() && len(g.Expected) > 0 }
-func (g Goal) byTime() bool  { return g.named() && len(g.Expected) == 0 }
+func (g Goal) named() bool  { return g.Source.Name != "" }
+func (g Goal) byTime() bool { return g.named() && len(g.Expected) == 0 }
 
 // Result is the answer to a goal. Only Verified allows a revocation.
 type Result int

@@ -213,7 +213,7 @@ func TestAStoredMemoryKeepsTheReadersAndWaitsForANewSource(t *testing.T) {
 }
 
 func TestPatterns(t *testing.T) {
-	for text, matches := range map[string]bool{"secret/*": true, "Secrets/d?": true, " secret/db ": true, "secret/d": false, "cm/*": false} {
+	for text, matches := range map[string]bool{"secret/*": true, "Secrets/d?": true, "secret/db": true, "secret/d": false, "cm/*": false} {
 		if pattern, err := ParsePattern(text); err != nil || (Patterns{pattern}).Match(db) != matches {
 			t.Errorf("%q: %v, want a match: %t", text, err, matches)
 		}

@@ -77,7 +77,8 @@ func (c *Cluster) findCanary(ctx context.Context, gate *v1alpha1.Gate) string {
 	for namespace, trials := range stored {
 		for _, trial := range trials {
 			// With several failed canaries, the trial may be that of another source than the message is about.
-			if v1alpha1.TrialID(trial.StartedAt.Time) == gate.Trial && strings.Contains(gate.Message, canary.SourceOf(trial).DisplayName()) {
+			awaited := v1alpha1.TrialID(trial.StartedAt.Time) == gate.Trial
+			if awaited && strings.Contains(gate.Message, canary.SourceOf(trial).DisplayName()) {
 				return canary.ID{Namespace: namespace, Kind: trial.Kind, Name: trial.Name}.Qualified()
 			}
 		}

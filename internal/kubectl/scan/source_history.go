@@ -94,20 +94,8 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 				"its restart role (kick-restart by default)"
 		}
 	case sourcerecord.NotWatched:
-		h.outdated = true
-		doubt := "the last write to the " + string(key.Kind) + " has no timestamp and may have removed a key"
 		expectedBack := followed && i.kick != nil && !i.kick.SwitchedOff()
-		lostKey := h.record != nil && source.MayHaveLostKey(h.metadata, h.record.Keys)
-		if lostKey {
-			doubt = "a key seems to be gone from the " + string(key.Kind) + ", which leaves no timestamp"
-		}
-		switch {
-		case h.written.After(last.ReadAt) && !lostKey:
-		case expectedBack:
-			h.unknownReason = doubt + ", and KICK has to be running to tell"
-		default:
-			h.assumedReason = doubt + ", and KICK is stopped or no longer tracks the " + string(key.Kind)
-		}
+		h.markOutdated(last.ReadAt, expectedBack)
 	case sourcerecord.NotRecorded:
 		h.unknownReason = "KICK has not yet recorded the last write" + inspect.UnreadHint
 	case sourcerecord.WriteRead:
@@ -120,6 +108,23 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		h.relyOnValues(values.immutable)
 	}
 	return h
+}
+
+// markOutdated notes that the source was written after its record. expectedBack is true if KICK will read it once it runs again.
+func (h *sourceHistory) markOutdated(recordedWrite time.Time, expectedBack bool) {
+	h.outdated = true
+	doubt := "the last write to the " + string(h.Kind) + " has no timestamp and may have removed a key"
+	lostKey := h.record != nil && source.MayHaveLostKey(h.metadata, h.record.Keys)
+	if lostKey {
+		doubt = "a key seems to be gone from the " + string(h.Kind) + ", which leaves no timestamp"
+	}
+	switch {
+	case h.written.After(recordedWrite) && !lostKey:
+	case expectedBack:
+		h.unknownReason = doubt + ", and KICK has to be running to tell"
+	default:
+		h.assumedReason = doubt + ", and KICK is stopped or no longer tracks the " + string(h.Kind)
+	}
 }
 
 // relyOnValues drops the doubts about the time of the last change, which revocation.Decide settles without KICK.
