@@ -38,7 +38,7 @@ func (g *generator) end() {
 		c.chart.upgrade(upgrade{values: c.chart.currentValues()})
 	}
 	for range 24 {
-		c.advance(20 * time.Minute)
+		g.passCalmly(20 * time.Minute)
 		for _, w := range c.sortedWorkloads() {
 			w.setReleasePhase(promoted)
 			w.followAdvice()
@@ -119,7 +119,7 @@ func (g *generator) writesAtRest(leader *manager) int {
 		}
 		g.c.advance(then)
 	}
-	reconcileAll(9 * time.Hour) // Every request that expires is gone by then.
+	reconcileAll(g.c.ttl + time.Hour) // The requests without a restart are gone by then, and the others stay for weeks.
 	before := g.c.writes
 	for range 5 {
 		reconcileAll(time.Minute)

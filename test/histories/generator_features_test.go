@@ -75,10 +75,7 @@ func (g *generator) upgrade(t *rapid.T) func() {
 
 // addBudget lets one PodDisruptionBudget select all Pods, which limits the restarts to one.
 func (g *generator) addBudget(*rapid.T) {
-	if len(g.namespaces) == 1 {
-		g.c.hasPDB = true
-		g.trace.Limit = 1
-	}
+	g.c.hasPDB = len(g.namespaces) == 1
 }
 
 // addStrategies gives some workloads the strategy OnDelete or a partition, and some StatefulSets their order.

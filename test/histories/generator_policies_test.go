@@ -2,26 +2,43 @@ package histories
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
-	"k8s.io/utils/ptr"
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/histories/judge"
 )
 
-// drawFixedSettings draws the limits, and what the cluster policy follows.
+// drawFixedSettings draws what the cluster policy follows.
 func (g *generator) drawFixedSettings(t *rapid.T) {
-	g.c.restartLimit = oneOf(t, "limit of the cluster", 50, 50, 1, 2)
 	g.fixed = v1alpha1.ClusterKickPolicySpec{
 		Discovery: &v1alpha1.Discovery{Kinds: g.kinds, Granularity: oneOf(t, "granularity", "", "", v1alpha1.GranularityKey)},
 		Adoption:  oneOf(t, "adoption", "", "", v1alpha1.AdoptionTrust),
-		Restart: v1alpha1.Restart{
-			Downtime: v1alpha1.DowntimeAccept, MaxConcurrent: oneOf(t, "limit of the policy", nil, nil, nil, new(int32(1))),
-		},
+		Restart:   v1alpha1.Restart{Downtime: v1alpha1.DowntimeAccept},
 	}
-	g.trace.Limit = int(ptr.Deref(g.fixed.Restart.MaxConcurrent, int32(g.c.restartLimit)))
+}
+
+// drawLimits gives the cluster or its policy a limit below the number of workloads, if the judge can check it, and otherwise sometimes.
+func (g *generator) drawLimits(t *rapid.T) {
+	workloads := g.c.sortedWorkloads()
+	promised := !g.twoLeaders && !slices.ContainsFunc(workloads, (*workload).mayStandStill)
+	limit := 1 + drawIndex(t, "limit", len(workloads)-1)
+	g.c.restartLimit = 50
+	switch {
+	case !promised && oneIn(t, "no limit", 2), g.c.hasPDB:
+	case oneIn(t, "limit of the policy", 2):
+		g.fixed.Restart.MaxConcurrent = new(int32(limit))
+	default:
+		g.c.restartLimit = limit
+	}
+	if g.c.hasPDB {
+		limit = 1
+	}
+	if promised {
+		g.trace.Limit = limit
+	}
 }
 
 // halfHourZone shifts an hourly window to where it is closed in UTC.

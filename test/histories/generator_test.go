@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
@@ -47,10 +48,12 @@ var allKinds = append(slices.Clone(builtinKinds), v1alpha1.ArgoRollout)
 func newGenerator(t *rapid.T, hostile bool) *generator {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
 	g := &generator{
-		c: c, trace: c.trace, hostile: hostile, waits: map[wait.Result]int{}, twoLeaders: oneIn(t, "two leaders", 5),
+		c: c, trace: c.trace, hostile: hostile, waits: map[wait.Result]int{}, twoLeaders: oneIn(t, "two leaders", 7),
 		latency: millis(t, "latency", 0, 1, 40, 900, 4000), outage: millis(t, "outage", 0, 0, 1500, 20000),
 		namespaces: []string{namespace, "team1"}[:oneOf(t, "namespaces", 1, 2)], kinds: oneOf(t, "kinds", builtinKinds, builtinKinds, allKinds),
 	}
+	c.ttl = history.DefaultRequestTTL // An earlier expiry would wake a workload that KICK has forgotten.
+	c.historyTTL = history.DefaultTTL
 	g.actions = g.commonActions()
 	g.trace.delayed(g.latency + 2*g.outage) // A broken watch may be followed by a slow call.
 	c.failOneIn = oneOf(t, "failing calls", 0, 0, 40, 8)
@@ -69,9 +72,7 @@ func newGenerator(t *rapid.T, hostile bool) *generator {
 	if g.twoLeaders {
 		g.actions = append(g.actions, g.toggleSecondLeader)
 	}
-	if g.twoLeaders || slices.ContainsFunc(c.sortedWorkloads(), (*workload).mayStandStill) {
-		g.trace.Limit = 0
-	}
+	g.drawLimits(t)
 	c.advance(time.Hour + millis(t, "start", 1, 500, 990))
 	g.writePolicy(t)()
 	g.startManager(t)()
@@ -89,7 +90,7 @@ func (g *generator) createWorkloads(t *rapid.T) {
 	}
 	c.advance(time.Minute)
 	for _, in := range g.namespaces {
-		for i := range oneOf(t, "workloads", 1, 2, 3) {
+		for i := range max(oneOf(t, "workloads", 1, 2, 3), 2/len(g.namespaces)) {
 			spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2, 3), id: templateID{layout: oneOf(t, "shape", 0, 1, 2, 3, 4, 5, 7)}}
 			if oneIn(t, "declares a source", 6) {
 				spec.extraSource = oneOf(t, "declared", allSources...)

@@ -86,7 +86,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 		Clock:        virtualClock{now: func() time.Time { return c.now }, after: m.after}, // A monotonic clock has no skew.
 		ArgoRollouts: argoRolloutCache{m.cache},
 	}, controllers.Options{
-		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
+		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: c.historyTTL, Workers: 1, Clock: m.clock,
 		Workloads: workloadCache{m.cache}, WithoutSecrets: c.withoutSecrets, MaxConcurrentRestarts: c.restartLimit,
 	})
 	for at, object := range c.objects {

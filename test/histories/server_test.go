@@ -72,9 +72,9 @@ type cluster struct {
 	hasPDB bool
 	// countsTerminating is true if the status of a Deployment counts terminating Pods.
 	countsTerminating bool
-	// ttl is how long managers keep a request that has ended.
-	ttl      time.Duration
-	managers []*manager
+	// ttl and historyTTL are how long managers keep a request that has ended.
+	ttl, historyTTL time.Duration
+	managers        []*manager
 	// sourcesWebhook returns the handler that answers the plugin.
 	sourcesWebhook func() admission.Handler
 	journal
@@ -90,7 +90,8 @@ type cluster struct {
 
 func newCluster(t reporter, seed uint64) *cluster {
 	c := &cluster{
-		now: startTime, random: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, journal: journal{t: t}, objects: store{},
+		now: startTime, random: rand.New(rand.NewPCG(seed, 0)), journal: journal{t: t}, objects: store{},
+		ttl: 3 * time.Hour, historyTTL: 270 * time.Minute, // Fixed histories let requests expire.
 		sources: map[sourceref.Source]*source{}, history: map[sourceref.Source][]change{}, immutable: map[sourceref.Source]bool{},
 		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{},
 		sourceVersions: map[string]sourceVersion{}, fieldManager: firstManager,

@@ -8,7 +8,7 @@ import (
 )
 
 // canary: once KICK has restarted one workload for some content, it restarts another for that content only after a Pod has stayed ready
-// with it for the soak time.
+// with it for the soak time, or a user has decided to proceed.
 func (t *Trace) canary() (broken []string) {
 	for i, patch := range t.Patches {
 		for _, use := range patch.Uses {
@@ -22,7 +22,8 @@ func (t *Trace) canary() (broken []string) {
 			follows := first >= 0 && t.delivers(patch, write) && !slices.ContainsFunc(t.Patches[:i], func(p Patch) bool {
 				return p.Name == patch.Name && p.At.After(write.At)
 			})
-			if required && follows && !served && !t.excused(use.Source, t.recently(patch.At)) {
+			proceeded := slices.ContainsFunc(t.Proceeds, func(p Proceed) bool { return span{write.At, patch.At}.has(p.At) })
+			if required && follows && !served && !proceeded && !t.excused(use.Source, t.recently(patch.At)) {
 				broken = append(broken, fmt.Sprintf("Canary: %s follows %s at %s, and no Pod has stayed ready with the write to %s at %s",
 					patch.Name, t.Patches[first].Name, clock(patch.At), write.Source, clock(write.At)))
 			}

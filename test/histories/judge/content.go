@@ -10,12 +10,15 @@ import (
 // then, if it says so.
 func (t *Trace) noLoss() (broken []string) {
 	for _, w := range t.End.All {
-		undone := w.Failed && t.count(w.Name, span{until: t.End.At}, RemovedStamp) > 0
-		if lacking := t.lacking(w, span{t.End.At, t.End.At}); lacking != "" && !undone {
+		if lacking := t.lacking(w, span{t.End.At, t.End.At}); lacking != "" && !t.undone(w, t.End.At) {
 			broken = append(broken, "No loss: at the end, "+lacking)
 		}
 	}
 	return broken
+}
+
+func (t *Trace) undone(w Workload, at time.Time) bool {
+	return w.Failed && t.count(w.Name, span{until: at}, RemovedStamp) > 0
 }
 
 // trueSuccess: when KICK reports success, no container lacks a change that is older than the lag.

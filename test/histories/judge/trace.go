@@ -1,4 +1,4 @@
-// Package judge checks nine promises about the outcome of a history. It reads only the trace that the model has written, and imports
+// Package judge checks eleven promises about the outcome of a history. It reads only the trace that the model has written, and imports
 // nothing of KICK. It predicts none of KICK's steps, and no message of KICK excuses anything.
 //
 //	Promise       File         In short
@@ -9,6 +9,8 @@
 //	Gate          gate.go      Every rule was open at each restart.
 //	Limits        limits.go    No more rollouts run than a limit allows.
 //	Canary        canary.go    A second workload gets content only after a Pod has stayed ready with it.
+//	On time       progress.go  A restart that nothing blocks begins within MaxDelay.
+//	Way out       progress.go  One proceed frees the followers of a failed canary.
 //	Economy       economy.go   Every restart has a cause of its own.
 //	Quiet         quiet.go     KICK writes nothing at rest, and never shows a value.
 //
@@ -36,6 +38,8 @@ type Trace struct {
 	Blocks   []Block
 	Acts     []Act
 	Hazards  []Hazard
+	Calms    []Calm
+	Proceeds []Proceed
 
 	// What KICK has done.
 	Patches     []Patch
@@ -176,7 +180,8 @@ type End struct {
 
 // Broken describes each broken promise.
 func (t *Trace) Broken() []string {
-	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueExit(), t.dueExit(), t.gate(), t.limits(), t.canary(), t.economy(), t.quiet())
+	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueExit(), t.dueExit(), t.gate(), t.limits(), t.canary(),
+		t.onTime(), t.wayOut(), t.economy(), t.quiet())
 }
 
 // span is a period with both of its ends.

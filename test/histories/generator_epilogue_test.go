@@ -1,0 +1,115 @@
+package histories
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/judge"
+)
+
+// This file has what follows the end of a history. It shows that good work still gets through, whatever the history has left behind.
+
+// passCalmly lets time pass without a fault, and notes the periods in which the judge knows every policy.
+func (g *generator) passCalmly(length time.Duration) {
+	state := g.trace.all()
+	for range length / judge.MaxDelay {
+		calm := judge.Calm{From: g.c.now, Before: state}
+		g.c.advance(judge.MaxDelay)
+		state = g.trace.all()
+		calm.After = state
+		canaryUnknown := g.twoLeaders && g.policy.Restart.Canary > 0
+		if len(g.c.objects.all("KickPolicy")) == 0 && !canaryUnknown {
+			g.trace.Calms = append(g.trace.Calms, calm)
+		}
+	}
+}
+
+// finishRollouts gives the workloads the time to restart one after the other, and deletes the Pods that wait for a user.
+func (g *generator) finishRollouts(workloads []*workload) {
+	for range len(workloads) + 1 {
+		g.passCalmly(10 * time.Minute)
+		for _, w := range workloads {
+			w.followAdvice()
+		}
+	}
+	g.passCalmly(10 * time.Minute)
+}
+
+// openAllGates leaves only the concurrency limits, and some canaries.
+func (g *generator) openAllGates(canaries int32) {
+	for _, in := range g.namespaces {
+		g.c.deletePolicy(qualified("own", in))
+	}
+	spec := g.policy
+	spec.Schedule = v1alpha1.Schedule{}
+	if spec.Restart = g.fixed.Restart; canaries == 0 {
+		spec.Restart.SharedSources = nil
+		spec.Restart.CanaryNamespaces = nil
+	}
+	spec.Restart.Canary = canaries
+	g.applyPolicy(spec, judge.Policy{Canary: canaries > 0, Shared: len(spec.Restart.SharedSources) > 0})
+	g.passCalmly(10 * time.Minute)
+}
+
+// rotateAtRest replaces every value, while only the change itself can wake a workload.
+func (g *generator) rotateAtRest() {
+	g.openAllGates(0)
+	for _, name := range g.c.sortedSources() {
+		g.writeCleanly(name, func(data map[string]string) { maps.Copy(data, g.newContent("a", "b", "c")) })
+	}
+	g.finishRollouts(g.c.sortedWorkloads())
+}
+
+// failCanaryAndProceed lets a canary fail for a reason of its own. A user may remove it, and then proceeds on one follower.
+func (g *generator) failCanaryAndProceed(t *rapid.T) {
+	c := g.c
+	g.openAllGates(1)
+	var canary *workload
+	g.trace.onPatch = func(w *workload) {
+		if canary == nil {
+			canary = w
+			w.timing.stuck = true
+		}
+	}
+	content := g.newContent("a", "b", "c")
+	for _, in := range g.namespaces {
+		if in == namespace || len(g.fixed.Restart.SharedSources) > 0 {
+			c.write(copyIn(in, db), content)
+		}
+	}
+	c.advance(time.Minute)
+	if canary == nil { // No workload uses the Secret.
+		return
+	}
+	canary.followAdvice()
+	c.advance(20 * time.Minute)
+	others := slices.DeleteFunc(c.sortedWorkloads(), func(w *workload) bool { return w == canary })
+	reactions := []func(){func() { c.deleteWorkload(canary) }}
+	if !c.hasPDB { // A Pod that is down would exhaust the budget, which proceed does not bypass.
+		reactions = append(reactions, func() {}, canary.scaleToZero, canary.deleteRequest)
+	}
+	oneOf(t, "after the failure", reactions...)()
+	if rapid.Bool().Draw(t, "new leader") {
+		c.managers[0].stop()
+		g.startManager(t)()
+	}
+	c.advance(time.Minute)
+	followers := slices.DeleteFunc(slices.Clone(others), func(w *workload) bool {
+		r := c.objects.request(w.key)
+		return r == nil || r.Status.Gate == nil
+	})
+	if len(followers) == 0 {
+		return
+	}
+	proceed := judge.Proceed{At: c.now}
+	oneOf(t, "follower", followers...).proceedAsFollower()
+	g.finishRollouts(others)
+	for _, w := range others {
+		proceed.Others = append(proceed.Others, g.trace.stateOf(w))
+	}
+	g.trace.Proceeds = append(g.trace.Proceeds, proceed)
+}
