@@ -13,7 +13,7 @@ import (
 
 // This file has what follows the end of a history. It shows that good work still gets through, whatever the history has left behind.
 
-// passCalmly lets time pass without a fault, and notes the periods in which the judge knows every policy.
+// passCalmly lets time pass without a fault, and notes the periods in which the judge knows every gate.
 func (g *generator) passCalmly(length time.Duration) {
 	state := g.trace.all()
 	for range length / judge.MaxDelay {
@@ -22,7 +22,8 @@ func (g *generator) passCalmly(length time.Duration) {
 		state = g.trace.all()
 		calm.After = state
 		canaryUnknown := g.twoLeaders && g.policy.Restart.Canary > 0
-		if len(g.c.objects.all("KickPolicy")) == 0 && !canaryUnknown {
+		awaitsPromotion := slices.ContainsFunc(g.c.sortedWorkloads(), func(w *workload) bool { return w.argo.phase != released })
+		if len(g.c.objects.all("KickPolicy")) == 0 && !canaryUnknown && !awaitsPromotion {
 			g.trace.Calms = append(g.trace.Calms, calm)
 		}
 	}

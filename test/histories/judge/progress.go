@@ -9,7 +9,7 @@ import (
 // MaxDelay is how long a stale workload may wait while nothing blocks it.
 const MaxDelay = 2 * time.Minute
 
-// Calm is a period of MaxDelay without a fault, a user's act or a KickPolicy, with all workloads at its two ends.
+// Calm is a period of MaxDelay without a fault, a user's act, a KickPolicy or an Argo release, with all workloads at its two ends.
 type Calm struct {
 	From          time.Time
 	Before, After []Workload
