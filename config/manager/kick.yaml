@@ -1088,25 +1088,18 @@ spec:
   # The API server itself raises a DaemonSet's template generation, and ignores a value that a client writes.
   - name: writableNames
     expression: "[\"kick.dev/displaced-stamps\",\"kick.dev/redirected-restart\",\"deprecated.daemonset.template.generation\",\"autopilot.gke.io/\"]"
-  - name: writableAnnotations
-    expression: |-
-      (object.?metadata.?annotations.orValue({}).map(key, string(key)) + oldObject.?metadata.?annotations.orValue({}).map(key, string(key)))
-      .filter(key, variables.writableNames.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
   # These do not apply to an Argo Rollout, where a change of the Pod template starts a release.
   - name: writableTemplateNames
     expression: "[\"kubectl.kubernetes.io/restartedAt\"]"
-  - name: writableTemplateAnnotations
-    expression: |-
-      (object.?spec.?template.?metadata.?annotations.orValue({}).map(key, string(key)) + oldObject.?spec.?template.?metadata.?annotations.orValue({}).map(key, string(key)))
-      .filter(key, variables.writableTemplateNames.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
   - name: changedAroundSpec
     expression: |-
       (object.filter(key, !(key in ["metadata", "spec"]) && object[?key] != oldObject[?key]) +
       oldObject.filter(key, !(key in ["metadata", "spec"]) && !(key in object))).map(key, "" + string(key)) +
       (object.?metadata.orValue({}).filter(key, !(key in ["annotations", "generation", "managedFields", "resourceVersion"]) && object.?metadata.orValue({})[?key] != oldObject.?metadata.orValue({})[?key]) +
       oldObject.?metadata.orValue({}).filter(key, !(key in ["annotations", "generation", "managedFields", "resourceVersion"]) && !(key in object.?metadata.orValue({})))).map(key, "metadata." + string(key)) +
-      (object.?metadata.?annotations.orValue({}).filter(key, !(key in variables.writableAnnotations) && object.?metadata.?annotations.orValue({})[?key] != oldObject.?metadata.?annotations.orValue({})[?key]) +
-      oldObject.?metadata.?annotations.orValue({}).filter(key, !(key in variables.writableAnnotations) && !(key in object.?metadata.?annotations.orValue({})))).map(key, "metadata.annotations." + string(key))
+      (object.?metadata.?annotations.orValue({}).filter(key, !(key in []) && object.?metadata.?annotations.orValue({})[?key] != oldObject.?metadata.?annotations.orValue({})[?key]) +
+      oldObject.?metadata.?annotations.orValue({}).filter(key, !(key in []) && !(key in object.?metadata.?annotations.orValue({})))).map(key, "metadata.annotations." + string(key))
+      .filter(field, !variables.writableNames.exists(name, name.endsWith("/") ? field.startsWith("metadata.annotations." + name) : field == "metadata.annotations." + name))
   - name: changedBesideRestartAt
     expression: |-
       (object.?spec.orValue({}).filter(key, !(key in ["restartAt"]) && object.?spec.orValue({})[?key] != oldObject.?spec.orValue({})[?key]) +
@@ -1121,8 +1114,9 @@ spec:
       oldObject.?spec.?template.?spec.orValue({}).filter(key, !(key in []) && !(key in object.?spec.?template.?spec.orValue({})))).map(key, "spec.template.spec." + string(key)) +
       (object.?spec.?template.?metadata.orValue({}).filter(key, !(key in ["annotations"]) && object.?spec.?template.?metadata.orValue({})[?key] != oldObject.?spec.?template.?metadata.orValue({})[?key]) +
       oldObject.?spec.?template.?metadata.orValue({}).filter(key, !(key in ["annotations"]) && !(key in object.?spec.?template.?metadata.orValue({})))).map(key, "spec.template.metadata." + string(key)) +
-      (object.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in variables.writableTemplateAnnotations) && object.?spec.?template.?metadata.?annotations.orValue({})[?key] != oldObject.?spec.?template.?metadata.?annotations.orValue({})[?key]) +
-      oldObject.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in variables.writableTemplateAnnotations) && !(key in object.?spec.?template.?metadata.?annotations.orValue({})))).map(key, "spec.template.metadata.annotations." + string(key))
+      (object.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in []) && object.?spec.?template.?metadata.?annotations.orValue({})[?key] != oldObject.?spec.?template.?metadata.?annotations.orValue({})[?key]) +
+      oldObject.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in []) && !(key in object.?spec.?template.?metadata.?annotations.orValue({})))).map(key, "spec.template.metadata.annotations." + string(key))
+      .filter(field, !variables.writableTemplateNames.exists(name, name.endsWith("/") ? field.startsWith("spec.template.metadata.annotations." + name) : field == "spec.template.metadata.annotations." + name))
   - name: changed
     expression: |-
       variables.changedAroundSpec +

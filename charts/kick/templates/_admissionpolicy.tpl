@@ -27,13 +27,13 @@ CEL for the paths of the changed fields in one part of the object. Takes the par
 {{- end -}}
 
 {{/*
-CEL for the keys of the old and new annotations that a list names. Takes the path of the metadata, and the list as CEL.
-A name that ends in a slash stands for all annotations with that prefix.
+The same for annotations, where a name that ends in a slash stands for all with that prefix. Only the changed annotations are compared with
+the names, because a pass over thousands of annotations takes the API server seconds.
 */}}
-{{- define "kick.annotationsNamed" -}}
-{{- $keys := printf ".?%s.?annotations.orValue({}).map(key, string(key))" (replace "." ".?" (first .)) -}}
-(object{{ $keys }} + oldObject{{ $keys }})
-.filter(key, {{ last . }}.exists(name, name.endsWith("/") ? key.startsWith(name) : key == name))
+{{- define "kick.changedAnnotations" -}}
+{{- $named := printf "%q + name" (print (first .) ".") -}}
+{{ include "kick.changedFields" (list (first .) "[]") }}
+.filter(field, !{{ last . }}.exists(name, name.endsWith("/") ? field.startsWith({{ $named }}) : field == {{ $named }}))
 {{- end -}}
 
 {{/*

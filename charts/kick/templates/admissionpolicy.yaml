@@ -16,20 +16,14 @@ The defaults within matchConstraints are written out, so that a GitOps tool sees
   # The API server itself raises a DaemonSet's template generation, and ignores a value that a client writes.
   - name: writableNames
     expression: {{ concat $own (list "autopilot.gke.io/") (default list .Values.admissionPolicyAnnotations) | toJson | quote }}
-  - name: writableAnnotations
-    expression: |-
-      {{- include "kick.annotationsNamed" (list "metadata" "variables.writableNames") | nindent 6 }}
   # These do not apply to an Argo Rollout, where a change of the Pod template starts a release.
   - name: writableTemplateNames
     expression: {{ prepend (default list .Values.admissionPolicyTemplateAnnotations) "kubectl.kubernetes.io/restartedAt" | toJson | quote }}
-  - name: writableTemplateAnnotations
-    expression: |-
-      {{- include "kick.annotationsNamed" (list "spec.template.metadata" "variables.writableTemplateNames") | nindent 6 }}
   - name: changedAroundSpec
     expression: |-
       {{- include "kick.changedFields" (list "" `["metadata", "spec"]`) | nindent 6 }} +
       {{- include "kick.changedFields" (list "metadata" `["annotations", "generation", "managedFields", "resourceVersion"]`) | nindent 6 }} +
-      {{- include "kick.changedFields" (list "metadata.annotations" "variables.writableAnnotations") | nindent 6 }}
+      {{- include "kick.changedAnnotations" (list "metadata.annotations" "variables.writableNames") | nindent 6 }}
   - name: changedBesideRestartAt
     expression: |-
       {{- include "kick.changedFields" (list "spec" `["restartAt"]`) | nindent 6 }}
@@ -39,7 +33,7 @@ The defaults within matchConstraints are written out, so that a GitOps tool sees
       {{- include "kick.changedFields" (list "spec.template" `["metadata", "spec"]`) | nindent 6 }} +
       {{- include "kick.changedFields" (list "spec.template.spec" "[]") | nindent 6 }} +
       {{- include "kick.changedFields" (list "spec.template.metadata" `["annotations"]`) | nindent 6 }} +
-      {{- include "kick.changedFields" (list "spec.template.metadata.annotations" "variables.writableTemplateAnnotations") | nindent 6 }}
+      {{- include "kick.changedAnnotations" (list "spec.template.metadata.annotations" "variables.writableTemplateNames") | nindent 6 }}
   - name: changed
     expression: |-
       variables.changedAroundSpec +
