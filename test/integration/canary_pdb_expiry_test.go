@@ -88,6 +88,8 @@ var _ = Describe("A canary", coreSpec, func() {
 		}
 
 		By("a user overrides")
+		// After a proceed, KICK would prefer a healthy canary.
+		kubectl(ctx, "label", "deployment/router", "-n", namespace, v1alpha1.CanaryLabel+"=true")
 		proceed := append([]string{"proceed", "-n", namespace, "statefulset/b"}, bindUserRole(ctx, namespace, "erin", "edit")...)
 		_, refusal, _ := kick(ctx, append(proceed, "--override")...)
 		Expect(refusal).To(ContainSubstring("spec.proceed.override: Forbidden"))
