@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sync/atomic"
 
 	"github.com/kick-dev/kick/test/testbed/internal/egress"
@@ -30,25 +29,20 @@ func (l *lateResolver) Resolve(host string, port int) (string, error) {
 // egressServer takes the connections of the API server to Services and Pods.
 type egressServer struct {
 	*site
-	// socketDir is short, because the path of a unix socket has to be.
-	socketDir string
-	resolver  lateResolver
-	proxy     *egress.Proxy
+	resolver lateResolver
+	proxy    *egress.Proxy
 }
 
 func (e *egressServer) listenForEgress(context.Context) error {
 	var err error
-	if e.socketDir, err = os.MkdirTemp("", "testbed-"); err != nil {
-		return fmt.Errorf("create folder for the egress socket: %w", err)
+	if e.proxy, err = egress.Listen(&e.resolver); err != nil {
+		return err
 	}
 	if err := os.WriteFile(e.egressFile(), []byte(e.egressConfiguration()), 0o644); err != nil {
 		return fmt.Errorf("write egress configuration: %w", err)
 	}
-	e.proxy, err = egress.Listen(e.egressSocket(), &e.resolver)
-	return err
+	return nil
 }
-
-func (e *egressServer) egressSocket() string { return filepath.Join(e.socketDir, "egress.sock") }
 
 func (e *egressServer) egressConfiguration() string {
 	return fmt.Sprintf(`apiVersion: apiserver.k8s.io/v1beta1
@@ -60,12 +54,12 @@ egressSelections:
     transport:
       uds:
         udsName: %s
-`, e.egressSocket())
+`, e.proxy.Socket())
 }
 
 func (e *egressServer) close() error {
-	if e.proxy != nil {
-		e.proxy.Close()
+	if e.proxy == nil {
+		return nil
 	}
-	return os.RemoveAll(e.socketDir) // An empty name is no error.
+	return e.proxy.Close()
 }

@@ -9,6 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,6 +21,10 @@ import (
 
 // leftovers are the processes that work in dir or name it in their command.
 func leftovers(dir string) []string {
+	if runtime.GOOS != "linux" { // There is no /proc. pgrep fails if it finds nothing.
+		listed, _ := exec.Command("pgrep", "-lf", regexp.QuoteMeta(dir)).Output()
+		return slices.Collect(strings.Lines(string(listed)))
+	}
 	var found []string
 	entries, _ := filepath.Glob("/proc/[0-9]*")
 	for _, entry := range entries {
@@ -83,6 +90,9 @@ func command(t *testing.T, arguments ...string) (string, error) {
 }
 
 func TestCommandLeavesNothingWhenItsOwnerIsKilled(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux ends processes with their owner")
+	}
 	dir := t.TempDir()
 	// A killed owner leaves its socket's folder behind. The socket's path must be short.
 	sockets, err := os.MkdirTemp("", "killed-") //nolint:usetesting // t.TempDir has the name of the test in its path

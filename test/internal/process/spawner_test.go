@@ -50,7 +50,7 @@ func TestClosedSpawnerHasNoProcesses(t *testing.T) {
 	if p.Alive() {
 		t.Error("it is still alive")
 	}
-	if _, err := s.Start(Spec{Path: "/bin/true", Log: filepath.Join(t.TempDir(), "log")}); err == nil {
+	if _, err := s.Start(Spec{Path: "/bin/sh", Log: filepath.Join(t.TempDir(), "log")}); err == nil {
 		t.Error("want a refusal")
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 )
@@ -33,11 +35,15 @@ type Proxy struct {
 	open     sync.WaitGroup
 }
 
-// Listen starts a proxy on a unix socket.
-func Listen(socket string, resolver Resolver) (*Proxy, error) {
+// Listen starts a proxy on a new unix socket.
+func Listen(resolver Resolver) (*Proxy, error) {
+	socket, err := newSocketPath()
+	if err != nil {
+		return nil, fmt.Errorf("create folder for the egress socket: %w", err)
+	}
 	listener, err := net.Listen("unix", socket)
 	if err != nil {
-		return nil, fmt.Errorf("listen for egress: %w", err)
+		return nil, errors.Join(fmt.Errorf("listen for egress: %w", err), os.Remove(filepath.Dir(socket)))
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Proxy{listener: listener, resolver: resolver, ctx: ctx, cancel: cancel}
@@ -45,11 +51,15 @@ func Listen(socket string, resolver Resolver) (*Proxy, error) {
 	return p, nil
 }
 
-// Close ends the proxy and all connections through it.
-func (p *Proxy) Close() {
+// Socket is the path on which the proxy listens.
+func (p *Proxy) Socket() string { return p.listener.Addr().String() }
+
+// Close ends the proxy and all connections through it, and removes the socket with its folder.
+func (p *Proxy) Close() error {
 	p.cancel()
 	_ = p.listener.Close()
 	p.open.Wait()
+	return os.RemoveAll(filepath.Dir(p.Socket()))
 }
 
 func (p *Proxy) accept() {

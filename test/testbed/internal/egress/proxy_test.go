@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -52,14 +53,13 @@ func TestProxyConnectsToWhatTheResolverFinds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	socket := filepath.Join(t.TempDir(), "s")
-	proxy, err := Listen(socket, only{host: "10.96.0.9", port: 443, address: where.Host})
+	proxy, err := Listen(only{host: "10.96.0.9", port: 443, address: where.Host})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer proxy.Close()
+	defer func() { _ = proxy.Close() }()
 
-	status, conn := connect(t, socket, "10.96.0.9:443")
+	status, conn := connect(t, proxy.Socket(), "10.96.0.9:443")
 	if status != "HTTP/1.1 200" {
 		t.Fatalf("want a connection, got %s", status)
 	}
@@ -67,7 +67,31 @@ func TestProxyConnectsToWhatTheResolverFinds(t *testing.T) {
 	if body, err := io.ReadAll(conn); err != nil || !strings.HasSuffix(string(body), "hello") {
 		t.Errorf("want the server's answer, got %q, %v", body, err)
 	}
-	if status, _ := connect(t, socket, "10.96.0.9:444"); status != "HTTP/1.1 503" {
+	if status, _ := connect(t, proxy.Socket(), "10.96.0.9:444"); status != "HTTP/1.1 503" {
 		t.Errorf("want a refusal, got %s", status)
+	}
+}
+
+func TestAnyTMPDIRWorks(t *testing.T) {
+	base := t.TempDir()
+	for length := 1; length <= maxSocketPath; length++ {
+		temporary := filepath.Join(base, strings.Repeat("x", length))
+		if err := os.Mkdir(temporary, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("TMPDIR", temporary+"/")
+		proxy, err := Listen(only{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(proxy.Socket()) > maxSocketPath {
+			t.Errorf("%s is too long for macOS", proxy.Socket())
+		}
+		if err := proxy.Close(); err != nil {
+			t.Error(err)
+		}
+		if _, err := os.Stat(filepath.Dir(proxy.Socket())); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("the folder of %s is left: %v", proxy.Socket(), err)
+		}
 	}
 }
