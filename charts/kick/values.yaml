@@ -278,7 +278,7 @@ hostUsers: true
 # Scheduling and availability
 # ------------------------------------------------------------------------------------------------------------
 
-# Node labels that the Pods require.
+# Node labels that the Pods require, in addition to kubernetes.io/os=linux.
 nodeSelector: {}
 
 # Tolerations of the Pods.

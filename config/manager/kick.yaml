@@ -733,6 +733,8 @@ spec:
         # Counted per ReplicaSet: the Pods that an upgrade is about to remove do not matter.
         matchLabelKeys:
         - pod-template-hash
+      nodeSelector:
+        kubernetes.io/os: linux
 
 ---
 # Source: kick/templates/generated/webhook.yaml

@@ -25,7 +25,7 @@ const setImageHint = "name a repository that you can push to and the nodes can p
 type delivery struct {
 	repository    string
 	architectures []string
-	// unsupported are the platforms of the nodes that cannot run KICK.
+	// unsupported are the platforms of the nodes that could get a Pod of KICK, but cannot run it.
 	unsupported []string
 	// loader is nil if the image is pushed.
 	loader *loader
@@ -48,6 +48,8 @@ func chooseDelivery(target cluster, nodes []corev1.Node, image string) (delivery
 		return delivery{}, fmt.Errorf("KICK runs on Linux on %s, but the nodes are %s", strings.Join(supportedArchitectures, " and "),
 			strings.Join(plan.unsupported, ", "))
 	}
+	// The chart selects Linux nodes.
+	plan.unsupported = slices.DeleteFunc(plan.unsupported, func(platform string) bool { return !strings.HasPrefix(platform, "linux/") })
 	if image != "" {
 		return plan, checkRepository(image)
 	}

@@ -31,6 +31,23 @@ func TestThePodsPassPodSecurityRestricted(t *testing.T) {
 	}
 }
 
+func TestThePodsRunOnLinuxNodes(t *testing.T) {
+	const system = corev1.LabelOSStable
+	for values, want := range map[string]map[string]string{
+		"":                               {system: "linux"},
+		`nodeSelector: null`:             {system: "linux"},
+		`nodeSelector: {pool: a}`:        {system: "linux", "pool": "a"},
+		`nodeSelector: {role/infra: ""}`: {system: "linux", "role/infra": ""},
+		`nodeSelector: {kubernetes.io/os: linux}`: {system: "linux"},
+	} {
+		for action, r := range map[string]release{"an installation": standard(values), "an upgrade": reusing(t, standard(values))} {
+			if got := r.deployment(t).Spec.Template.Spec.NodeSelector; !maps.Equal(got, want) {
+				t.Errorf("after %s with %q the Pods select %v, want %v", action, values, got, want)
+			}
+		}
+	}
+}
+
 func TestEveryFlagFollowsItsValue(t *testing.T) {
 	tests := map[string]struct{ values, want string }{
 		"--leader-elect":              {`{replicas: 1, leaderElection: {enabled: false}}`, "false"},
