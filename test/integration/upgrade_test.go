@@ -21,13 +21,13 @@ import (
 // previousImage is the name under which the manager of an earlier commit runs here.
 const previousImage = "former.test/kick"
 
-// buildPrevious returns the chart and the manager of a commit that users have installed. It skips the spec if the clone lacks that commit.
+// buildPrevious returns the chart and the manager of a commit that users have installed.
 func buildPrevious(ctx context.Context, previousCommit string) (chart, manager string) {
 	GinkgoHelper()
 	tree := GinkgoT().TempDir()
 	archive := filepath.Join(tree, "sources.tar")
 	if out, err := exec.CommandContext(ctx, "git", "-C", "../..", "archive", "--output", archive, previousCommit).CombinedOutput(); err != nil {
-		Skip("this clone lacks commit " + previousCommit + ": " + string(out))
+		skipOutsideCI("this checkout lacks commit " + previousCommit + ": use a full clone, or run `git fetch --unshallow`\n" + string(out))
 	}
 	for _, words := range [][]string{{"tar", "-xf", archive}, {"go", "build", "-buildvcs=false", "-ldflags=-s -w", "./cmd/manager"}} {
 		command := exec.CommandContext(ctx, words[0], words[1:]...)
@@ -40,6 +40,16 @@ func buildPrevious(ctx context.Context, previousCommit string) (chart, manager s
 	Expect(err).NotTo(HaveOccurred())
 	Expect(os.WriteFile(filepath.Join(chart, "values.yaml"), []byte(strings.Replace(string(values), image, previousImage, 1)), 0o600)).To(Succeed())
 	return chart, filepath.Join(tree, "manager")
+}
+
+// skipOutsideCI skips the spec with a warning. In CI, where nobody reads the log of a green run, it fails the spec.
+func skipOutsideCI(reason string) {
+	GinkgoHelper()
+	if os.Getenv("CI") != "" {
+		Fail(reason)
+	}
+	AddReportEntry("WARNING: THIS SPEC HAS NOT RUN", reason) // Ginkgo prints the reason of a skip only with -v.
+	Skip(reason)
 }
 
 // installPrevious starts a testbed for the spec, and installs an earlier commit there. It returns KICK's namespace.
