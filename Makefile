@@ -339,6 +339,10 @@ pictures: ## Check the plugin's SVG and HTML output in a browser, in light and d
 newcomer: ## Clone the last commit and follow the README and the quickstart on a real node, as root on Linux
 	test/newcomer.sh
 
+.PHONY: newcomer-kind
+newcomer-kind: ## Clone the last commit and follow the README on a new kind cluster, with kind, Docker and kubectl
+	test/newcomer-kind.sh
+
 .PHONY: bench
 bench: build bin/testbed $(if $(AGAINST),bin/manager-against) ## Measure KICK on a big cluster and the core alone (SCALE=1, PHASES=…, AGAINST=COMMIT)
 	$(if $(if $(AGAINST),,$(BENCH)),go test -run '^$$' -bench '$(BENCH)' -benchmem $(BENCHED))

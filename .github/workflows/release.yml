@@ -35,16 +35,16 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           check-latest: true
           cache: false # Nothing that another run wrote may get into a release.
       - run: make release VERSION="$GITHUB_REF_NAME" REPOSITORY="$GITHUB_REPOSITORY"
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: dist
@@ -62,16 +62,18 @@ jobs:
       packages: write # the image, the chart and their signatures
       id-token: write # the identity that signs
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           check-latest: true
           cache: false
-      - run: go install github.com/sigstore/cosign/v3/cmd/cosign@v3.0.4
-      - uses: actions/download-artifact@v6
+      - run: go install github.com/sigstore/cosign/v3/cmd/cosign@v3.1.6
+        env:
+          GOTOOLCHAIN: auto # cosign needs a newer Go than KICK.
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist

@@ -22,10 +22,11 @@ jobs:
           - {target: test-node, root: true}
           - {target: newcomer, root: true}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+          fetch-depth: 0 # The upgrade specs build earlier commits.
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           check-latest: true
@@ -39,3 +40,45 @@ jobs:
         run: |
           sudo git config --global safe.directory '*'
           sudo env "PATH=$PATH" make ${{ matrix.target }}
+
+  macos:
+    runs-on: macos-26
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - run: make test-unit
+
+  kind:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: go install sigs.k8s.io/kind@v0.33.0
+      - run: make newcomer-kind
+
+  # A new advisory is not the fault of a pull request, so this check is not part of CI.
+  govulncheck:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -tags grpcnotrace ./...
