@@ -3,6 +3,7 @@ package notifications
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
@@ -57,9 +58,10 @@ type Config struct {
 // Controller sends at most one message in each reconcile, because receivers limit their rate. Unsent messages are stored on the requests.
 type Controller struct {
 	Config
-	sender    *outbound.Sender
-	states    *states
-	receivers *receivers
+	sender     *outbound.Sender
+	states     *states
+	receivers  *receivers
+	teamsPosts *teamsPosts
 }
 
 // New returns a controller with empty in-memory state.
@@ -67,6 +69,7 @@ func New(config Config) *Controller {
 	return &Controller{
 		Config: config, sender: outbound.New(config.Options.UserAgent),
 		states: &states{byName: map[types.NamespacedName]*state{}}, receivers: &receivers{byEndpoint: lru.New(maxReceivers)},
+		teamsPosts: &teamsPosts{byURL: map[[sha256.Size]byte]time.Time{}},
 	}
 }
 
@@ -92,8 +95,9 @@ func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (
 		return ctrl.Result{}, errors.Join(err, d.storePending(ctx)) // The stored status is still correct.
 	}
 	result, err := d.deliver(ctx, endpoint)
-	r.Metrics.NotificationsPending.Add(float64(len(d.unsent) - d.state.pendingCount))
-	d.state.pendingCount = len(d.unsent)
+	pending := d.pendingCount(result)
+	r.Metrics.NotificationsPending.Add(float64(pending - d.state.pendingCount))
+	d.state.pendingCount = pending
 	if err := errors.Join(err, r.updateStatus(ctx, current, result, d.lastTest())); err != nil {
 		return ctrl.Result{}, err
 	}

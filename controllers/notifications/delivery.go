@@ -108,7 +108,7 @@ func (d *delivery) deliver(ctx context.Context, endpoint notify.Endpoint) (statu
 	var err error
 	if d.testPending() {
 		err = d.sendTest(ctx, endpoint)
-	} else if endpoint.URL != nil && d.due() && d.state.receiver.reserve(d.now, notify.Receiver.NextSendAt) {
+	} else if endpoint.URL != nil && d.due() && d.reserve(messagePace) {
 		err = d.send(ctx, endpoint)
 	}
 	return d.result(), errors.Join(err, d.storePending(ctx))
@@ -142,12 +142,11 @@ func (d *delivery) due() bool {
 
 // nextAt returns when the next message may be sent. It returns false if there is no message or no usable receiver.
 func (d *delivery) nextAt() (time.Time, bool) {
-	receiver := d.state.receiver.current()
-	if len(d.unsent) == 0 || d.state.configError != nil || receiver.Gone {
+	if len(d.unsent) == 0 || d.state.configError != nil || d.state.receiver.current().Gone {
 		return time.Time{}, false
 	}
 	_, at := d.state.rejections.Next(d.unsent)
-	return timeutil.Latest(at, receiver.NextSendAt()), true
+	return timeutil.Latest(at, d.nextSendAt(messagePace)), true
 }
 
 // send makes one attempt to deliver the next message.
@@ -203,7 +202,7 @@ func (d *delivery) requeueAfter() time.Duration {
 		}
 	}
 	if d.testPending() {
-		next = timeutil.Earliest(next, d.state.receiver.current().NextTestSendAt())
+		next = timeutil.Earliest(next, d.nextSendAt(testPace))
 	}
 	if next.IsZero() {
 		return 0

@@ -19,7 +19,8 @@ import (
 // address identifies the configuration of a notification. A new address resets the backoff.
 type address struct {
 	generation int64
-	endpoint   [sha256.Size]byte
+	// endpoint is the digest of the URL and the headers, and url is the digest of the URL alone.
+	endpoint, url [sha256.Size]byte
 }
 
 // endpoint reads the destination from the Secret. It reads only if a message is due, or if the Secret or the notification
@@ -50,7 +51,7 @@ func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 	if d.state.configError != nil {
 		return notify.Endpoint{}, nil
 	}
-	d.setAddress(address{current.generation, endpoint.Digest()}, current.version)
+	d.setAddress(address{current.generation, endpoint.Digest(), notify.Endpoint{URL: endpoint.URL}.Digest()}, current.version)
 	return endpoint, nil
 }
 
@@ -104,6 +105,9 @@ func (d *delivery) setAddress(to address, secretVersion string) {
 	changed := before != address{} || status.ObservedGeneration != d.notification.Generation
 	if before == (address{}) && status.Pause != nil && status.Pause.SecretVersion == secretVersion {
 		d.state.receiver.restorePause(status.Pause)
+	}
+	if before == (address{}) && status.ObservedGeneration != 0 {
+		d.assumeRecentPost()
 	}
 	if changed {
 		d.state.receiver.resetBackoff(d.now)

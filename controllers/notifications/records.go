@@ -31,11 +31,11 @@ func (d *delivery) storePending(ctx context.Context) error {
 	for _, event := range d.unsent {
 		request := d.owners[event.ID]
 		before := d.state.record(request, d.notification.Name)
-		record, changed := before.AddPending(event)
+		record, changed := before.AddPending(event, d.notification.Spec.Format)
 		if !changed {
 			continue
 		}
-		if len(record.Pending) == len(before.Pending) {
+		for range len(before.Pending) + 1 - len(record.Pending) {
 			d.Metrics.RecordNotification(d.notification.Spec.Format, report.MessageDropped)
 			ctrl.LoggerFrom(ctx).Info("dropped a message", "request", request.Name, "workload", event.Workload.Name,
 				"reason", "the KickRequest has too many undelivered messages, and KICK keeps the newer ones")

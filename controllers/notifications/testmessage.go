@@ -46,7 +46,7 @@ func (d *delivery) sendTest(ctx context.Context, endpoint notify.Endpoint) error
 		d.finishTest(ctx, d.result().message)
 	case d.now.Before(receiver.PausedUntil):
 		d.finishTest(ctx, "the receiver has asked KICK to send nothing until "+receiver.PausedUntil.UTC().Format(time.RFC3339))
-	case d.state.receiver.reserve(d.now, notify.Receiver.NextTestSendAt):
+	case d.reserve(testPace):
 		outcome, err := d.attempt(ctx, endpoint, notify.NewTestEvent(d.notification, d.now))
 		if err != nil {
 			return err

@@ -63,7 +63,8 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		}, []string{"format", "outcome"}),
 		NotificationsPending: registered.NewGauge(prometheus.GaugeOpts{
 			Name: "kick_notifications_pending",
-			Help: "Messages of KickNotifications that are not delivered yet; reported by the leader.",
+			Help: "Messages of KickNotifications that are not delivered yet, unless they only wait for the rate limit of Teams; " +
+				"reported by the leader.",
 		}),
 		changeToStamp: registered.NewHistogram(prometheus.HistogramOpts{
 			Name: "kick_change_to_stamp_seconds",

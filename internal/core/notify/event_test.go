@@ -100,14 +100,14 @@ func TestARequestWaitsTooLongFromTheThresholdOn(t *testing.T) {
 func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 	end := *CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
 	failure := *CompletionEvent(request(v1alpha1.PhaseFailed, "R"))
-	record, changed := Record{}.AddPending(end)
+	record, changed := Record{}.AddPending(end, v1alpha1.FormatJSON)
 	if !changed || len(record.Pending) != 1 || !record.Unsent(end) {
 		t.Fatalf("%v %+v", changed, record)
 	}
-	if _, changed := record.AddPending(end); changed {
+	if _, changed := record.AddPending(end, v1alpha1.FormatJSON); changed {
 		t.Error("adding a pending event again changes the record")
 	}
-	record, _ = record.AddPending(failure)
+	record, _ = record.AddPending(failure, v1alpha1.FormatJSON)
 	record = record.Finish(end)
 	if record.Unsent(end) || !record.Unsent(failure) || len(record.Pending) != 1 || record.Pending[0].ID != failure.ID {
 		t.Errorf("%+v", record)
@@ -129,7 +129,7 @@ func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 
 func TestAPendingEventIsReadBackUnchanged(t *testing.T) {
 	end := *CompletionEvent(request(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed))
-	record, _ := Record{}.AddPending(end)
+	record, _ := Record{}.AddPending(end, v1alpha1.FormatJSON)
 	text, err := record.Text()
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func TestARequestKeepsItsNewestEventsPending(t *testing.T) {
 		event := *CompletionEvent(request(v1alpha1.PhaseSucceeded, "R"))
 		event.ID = strings.Repeat("x", i+1)
 		event.Time = metav1.NewMicroTime(opened.Add(time.Duration(i) * time.Minute))
-		record, _ = record.AddPending(event)
+		record, _ = record.AddPending(event, v1alpha1.FormatJSON)
 	}
 	if len(record.Pending) != maxPending || len(record.Pending[maxPending-1].ID) != 3*maxPending {
 		t.Errorf("%+v", record.Pending)

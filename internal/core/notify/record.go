@@ -12,8 +12,13 @@ import (
 
 // Known limit: KICK sends a message again if a user removes its notification.kick.dev/ annotation from the KickRequest.
 
-// maxPending limits the undelivered events of one request. Beyond the limit, KICK drops the oldest event.
-const maxPending = 4
+const (
+	// maxPending limits the undelivered events of one request. Beyond the limit, KICK drops the oldest event.
+	maxPending = 4
+	// maxPendingBytesForTeams lets a request keep more events for Teams, whose queue moves slowly. The records of all notifications share
+	// the 256 KiB that the annotations of a request may have.
+	maxPendingBytesForTeams = 16 << 10
+)
 
 // Record holds the delivered and the pending events of one KickNotification for one request. It is stored in an annotation
 // of the request, so it is deleted with the request.
@@ -65,13 +70,26 @@ func (r Record) Finish(event Event) Record {
 }
 
 // AddPending adds an event to the pending events, and reports whether the record changed.
-func (r Record) AddPending(event Event) (Record, bool) {
+func (r Record) AddPending(event Event, format v1alpha1.NotificationFormat) (Record, bool) {
 	if slices.ContainsFunc(r.Pending, func(pending Event) bool { return pending.ID == event.ID }) {
 		return r, false
 	}
 	pending := append(slices.Clone(r.Pending), event)
 	slices.SortStableFunc(pending, byTime)
-	return Record{Finished: r.Finished, Pending: pending[max(0, len(pending)-maxPending):]}, true
+	added := Record{Finished: r.Finished, Pending: pending}
+	for !added.fits(format) {
+		added.Pending = added.Pending[1:]
+	}
+	return added, true
+}
+
+// fits reports whether a request may keep all the pending events.
+func (r Record) fits(format v1alpha1.NotificationFormat) bool {
+	if len(r.Pending) <= maxPending {
+		return true
+	}
+	text, err := r.Text()
+	return err == nil && format == v1alpha1.FormatTeams && len(text) <= maxPendingBytesForTeams
 }
 
 // byTime orders events by when they happened.

@@ -3,8 +3,19 @@ package notify
 import (
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/kick-dev/kick/internal/core/textutil"
+)
+
+// Teams lets a workflow post 25 times in five minutes. It answers 202 before it posts, so no response tells KICK to slow down. An even pace
+// needs no record of earlier posts, and never makes a test message wait for minutes.
+const (
+	// TeamsInterval is the time between two posts to one URL.
+	TeamsInterval = 13 * time.Second
+	// TeamsTestInterval is shorter, so that a test message goes before the queues of other notifications. 25 of these intervals exceed five
+	// minutes by more than the timeout of a post.
+	TeamsTestInterval = 12500 * time.Millisecond
 )
 
 // teamsMessage is the body that the standard webhook workflow of Microsoft Teams expects.

@@ -29,3 +29,15 @@ func ByOutcome(t *testing.T, registry *prometheus.Registry, counter string) map[
 	}
 	return outcomes
 }
+
+// Gauge returns the value of a gauge.
+func Gauge(t *testing.T, gauge prometheus.Gauge) float64 {
+	t.Helper()
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(gauge)
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return families[0].GetMetric()[0].GetGauge().GetValue()
+}
