@@ -37,6 +37,7 @@ func policyDisplayName(p policy.Policy) string {
 func denialMessage(result guardResult) string {
 	fromManifest := result.rule == ruleDeclared || result.isDeploy
 	name := policyDisplayName(result.policy)
+	button, byButton := registration.RestartButtonOf(result.field)
 	switch {
 	case result.rule == ruleTemplateOnly:
 		return "the restart is allowed, because no policy blocks direct restarts of that workload"
@@ -46,12 +47,12 @@ func denialMessage(result guardResult) string {
 	case result.field == workload.RestartAt && fromManifest:
 		return name + " decides when this workload restarts, but this manifest would restart it with a new spec.restartAt. " +
 			"Remove that field from the manifest. For a restart, run:"
-	case result.field == registration.RancherAnnotation && fromManifest:
+	case byButton && fromManifest:
 		return name + " decides when this workload restarts, but this manifest would restart it with a new " +
 			string(result.field) + ". Remove that annotation from the manifest. For a restart, run:"
-	case result.field == registration.RancherAnnotation && result.action == deny:
+	case byButton && result.action == deny:
 		return name + " decides when this workload restarts, but a new " + string(result.field) +
-			" annotation would restart it. To use Rancher's Redeploy, set guard: Redirect in the policy. Or run:"
+			" annotation would restart it. To use " + button.Name + ", set guard: Redirect in the policy. Or run:"
 	case result.rule == ruleDeclared:
 		return name + " decides when this workload restarts, and guard: Redirect cannot handle a restartedAt annotation in a " +
 			"manifest. Remove that annotation. For a restart, run:"

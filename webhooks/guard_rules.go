@@ -13,7 +13,7 @@ import (
 )
 
 // workloadUpdate holds the facts about an update of a workload that checkUpdate needs. A stamp is the value that triggers a restart: the
-// restartedAt annotation, Rancher's annotation, or spec.restartAt of an Argo Rollout.
+// restartedAt annotation, the annotation of a restart button, or spec.restartAt of an Argo Rollout.
 type workloadUpdate struct {
 	field stampField
 	restartAtTiming
@@ -158,9 +158,10 @@ func (u workloadUpdate) restoresOverwritten() bool {
 
 // checkDirectRestart applies the strictest policy to a direct restart, such as kubectl rollout restart.
 func checkDirectRestart(u workloadUpdate, strictest policy.Policy) guardResult {
+	_, byButton := registration.RestartButtonOf(u.field)
 	// Rancher writes its annotation with ordinary edits. A restrict-only policy gives way to Redirect, which allows a deploy, so that
 	// policy must not deny the deploy when it is combined with a more lenient guard mode.
-	allowsDeploys := strictest.Guard == v1alpha1.GuardRedirect || strictest.RestrictOnly || u.field == registration.RancherAnnotation
+	allowsDeploys := strictest.Guard == v1alpha1.GuardRedirect || strictest.RestrictOnly || byButton
 	switch {
 	case u.templateChanged && allowsDeploys:
 		return guardResult{rule: ruleNewTemplate, policy: strictest}

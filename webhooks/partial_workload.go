@@ -84,13 +84,18 @@ func parseToSecond(value *string) (time.Time, bool) {
 	return at.UTC().Truncate(time.Second), err == nil
 }
 
-// changedStampField returns the field through which an update restarts the workload. Rancher's annotation counts only if restartedAt is
-// unchanged.
+// changedStampField returns the field through which an update restarts the workload. The annotation of a restart button counts only
+// if restartedAt is unchanged.
 func changedStampField(old, updated partialWorkload) stampField {
 	changes := func(field stampField) bool { return !ptr.Equal(old.stamp(field), updated.stamp(field)) }
 	restartField := workload.RestartField(v1alpha1.WorkloadKind(updated.Kind))
-	if restartField.InTemplate() && !changes(restartField) && changes(registration.RancherAnnotation) {
-		return registration.RancherAnnotation
+	if !restartField.InTemplate() || changes(restartField) {
+		return restartField
+	}
+	for _, button := range registration.RestartButtons {
+		if updated.stamp(button.Annotation) != nil && changes(button.Annotation) {
+			return button.Annotation
+		}
 	}
 	return restartField
 }

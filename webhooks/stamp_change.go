@@ -47,12 +47,15 @@ func (c *stampChange) templateChanged() bool {
 	}
 	path := c.field.Path()
 	annotations := path[:len(path)-1]
-	includesRedeploy := !c.fromManifest() // Rancher's Redeploy sets its own annotation and restartedAt in one write.
+	// Rancher's Redeploy sets its own annotation and restartedAt in one write.
+	includesButtons := c.field != workload.RestartedAt || !c.fromManifest()
 	templateWithoutStamp := func(object unstructured.Unstructured) map[string]any {
 		copied := object.DeepCopy().Object
 		unstructured.RemoveNestedField(copied, path...)
-		if includesRedeploy {
-			unstructured.RemoveNestedField(copied, stampField(registration.RancherAnnotation).Path()...)
+		if includesButtons {
+			for _, button := range registration.RestartButtons {
+				unstructured.RemoveNestedField(copied, button.Annotation.Path()...)
+			}
 		}
 		if others, _, _ := unstructured.NestedMap(copied, annotations...); len(others) == 0 {
 			unstructured.RemoveNestedField(copied, annotations...)

@@ -166,8 +166,8 @@ webhook:
   # Whether to register and serve the webhooks. Without them KICK needs no certificate, but invalid schedules
   # and forged user names are accepted, and KICK ignores override in KickRequests. Flag: --webhook.
   enabled: true
-  # The restart webhook. It refuses, redirects or warns about kubectl rollout restart, Rancher's Redeploy and an
-  # Argo Rollout's spec.restartAt on managed workloads, according to spec.guard of the policy.
+  # The restart webhook. It refuses, redirects or warns about kubectl rollout restart, restart buttons such as
+  # Rancher's, and an Argo Rollout's spec.restartAt on managed workloads, according to spec.guard of the policy.
   guard:
     # What happens to direct restarts, such as kubectl rollout restart, while no replica of KICK responds. Ignore
     # allows them. Fail refuses them, even for workloads that no policy selects. Rollbacks to an earlier

@@ -769,9 +769,10 @@ webhooks:
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
-      || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
-      && object.?spec.?template.?spec == oldObject.?spec.?template.?spec)'
+      || ["cattle.io/timestamp", "openshift.openshift.io/restartedAt", "aptakube.com/restartedAt"].exists(key,
+      object.?spec.?template.?metadata.?annotations[?key].hasValue() && object.?spec.?template.?metadata.?annotations[?key]
+      != oldObject.?spec.?template.?metadata.?annotations[?key]) && object.?spec.?template.?spec
+      == oldObject.?spec.?template.?spec)'
     name: stamp-written
   matchPolicy: Equivalent
   name: redirect.kick.dev
@@ -861,9 +862,10 @@ webhooks:
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
-      || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
-      && object.?spec.?template.?spec == oldObject.?spec.?template.?spec)'
+      || ["cattle.io/timestamp", "openshift.openshift.io/restartedAt", "aptakube.com/restartedAt"].exists(key,
+      object.?spec.?template.?metadata.?annotations[?key].hasValue() && object.?spec.?template.?metadata.?annotations[?key]
+      != oldObject.?spec.?template.?metadata.?annotations[?key]) && object.?spec.?template.?spec
+      == oldObject.?spec.?template.?spec)'
     name: restart-written
   - expression: '!(object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
       && oldObject.?spec.?restartAt.hasValue() && object.?spec.?restartAt != oldObject.?spec.?restartAt
@@ -875,10 +877,10 @@ webhooks:
       || !(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
-      && oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")))'
+      && ["cattle.io/timestamp", "openshift.openshift.io/restartedAt", "aptakube.com/restartedAt"].exists(key,
+      object.?spec.?template.?metadata.?annotations[?key].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?key].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?key].orValue("") < oldObject.?spec.?template.?metadata.?annotations[?key].orValue(""))))'
     name: no-rollback
   matchPolicy: Equivalent
   name: guard.kick.dev
@@ -996,10 +998,10 @@ webhooks:
       || !(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
-      && oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue(""))'
+      && ["cattle.io/timestamp", "openshift.openshift.io/restartedAt", "aptakube.com/restartedAt"].exists(key,
+      object.?spec.?template.?metadata.?annotations[?key].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?key].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?key].orValue("") < oldObject.?spec.?template.?metadata.?annotations[?key].orValue("")))'
     name: rollback
   matchPolicy: Equivalent
   name: rollback.kick.dev

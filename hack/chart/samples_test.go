@@ -291,9 +291,10 @@ webhooks:
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
-      || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
-      && object.?spec.?template.?spec == oldObject.?spec.?template.?spec)'
+      || ["cattle.io/timestamp", "openshift.openshift.io/restartedAt", "aptakube.com/restartedAt"].exists(key,
+      object.?spec.?template.?metadata.?annotations[?key].hasValue() && object.?spec.?template.?metadata.?annotations[?key]
+      != oldObject.?spec.?template.?metadata.?annotations[?key]) && object.?spec.?template.?spec
+      == oldObject.?spec.?template.?spec)'
     name: restart-written
   - expression: '!(object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
       && oldObject.?spec.?restartAt.hasValue() && object.?spec.?restartAt != oldObject.?spec.?restartAt
@@ -305,10 +306,10 @@ webhooks:
       || !(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
-      && oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")))'
+      && ["cattle.io/timestamp", "openshift.openshift.io/restartedAt", "aptakube.com/restartedAt"].exists(key,
+      object.?spec.?template.?metadata.?annotations[?key].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?key].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?key].orValue("") < oldObject.?spec.?template.?metadata.?annotations[?key].orValue(""))))'
     name: no-rollback
   name: guard.kick.dev
   namespaceSelector:

@@ -26,6 +26,14 @@ var _ = Describe("A refused restart", coreSpec, func() {
 		Expect(as("dora").Patch(ctx, copyOf(w), restartPatch("dry"), client.DryRunAll)).NotTo(Succeed())
 		Expect(as("alice").Patch(ctx, copyOf(w), restartPatch("now"))).NotTo(Succeed())
 		Expect(as("rita").Patch(ctx, copyOf(w), redeploy)).To(MatchError(ContainSubstring("Redeploy, set guard: Redirect")))
+		for tool, annotations := range map[string]string{
+			"OpenShift's console": `{"openshift.openshift.io/restartedAt": "2026-08-06T12:00:00.123Z"}`,
+			"Aptakube":            `{"aptakube.com/restartedAt": "2026-08-06T12:00:00.123456+00:00"}`,
+			"Rancher":             `{"aptakube.com/restartedAt": "1", "cattle.io/timestamp": "1"}`,
+		} {
+			click := client.RawPatch(types.MergePatchType, []byte(`{"spec": {"template": {"metadata": {"annotations": `+annotations+`}}}}`))
+			Expect(as("dora").Patch(ctx, copyOf(w), click, client.DryRunAll)).To(MatchError(ContainSubstring(tool)))
+		}
 		Eventually(func() (string, error) { return bed.Kubectl(ctx, "describe", "deployment/web", "-n", namespace) }).WithContext(ctx).Should(And(
 			MatchRegexp(`Warning +RestartRefused .*by alice: .*kubectl kick restart`), ContainSubstring("by rita"), Not(ContainSubstring("by dora"))))
 	}, NodeTimeout(pollTimeout))

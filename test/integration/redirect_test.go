@@ -4,6 +4,7 @@ package integration
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -131,6 +132,13 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 		Expect(as("rita").Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType,
 			[]byte(`{"spec": {"template": {"metadata": {"annotations": {"cattle.io/timestamp": "2026-08-06T12:00:00Z"}}}}}`)))).To(Succeed())
 		Expect(redirectedUser(ctx, w)).To(Equal("rita"))
+
+		for user, key := range map[string]string{"olga": "openshift.openshift.io/restartedAt", "abe": "aptakube.com/restartedAt"} {
+			By("redirecting " + key)
+			Expect(as(user).Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType,
+				fmt.Appendf(nil, `{"spec": {"template": {"metadata": {"annotations": {%q: %q}}}}}`, key, user)))).To(Succeed())
+			Expect(redirectedUser(ctx, w)).To(Equal(user))
+		}
 
 		By("redirecting a Redeploy that sets restartedAt too")
 		both := `{"cattle.io/timestamp": "2026-08-06T13:00:00Z", "` + v1alpha1.RestartedAtAnnotation + `": "2026-08-06T13:00:00Z"}`

@@ -6,7 +6,6 @@ import (
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/integration"
 )
 
@@ -32,7 +31,10 @@ func byKind(argoRollout, other string) string {
 }
 
 // The expressions for spec.restartAt of an Argo Rollout, after and before the update.
-var newRestartAt, oldRestartAt = valuesOf(workload.RestartAt)
+const (
+	newRestartAt = "object.?spec.?restartAt"
+	oldRestartAt = "oldObject.?spec.?restartAt"
+)
 
 // compareRestartAt compares two values of restartAt in whole seconds, because the controller of Argo Rollouts rewrites the text in UTC and
 // without a fraction. The CRD accepts only timestamps. Equal texts are not parsed, so a stored timestamp that CEL cannot parse does not

@@ -32,11 +32,6 @@ const (
 )
 
 const (
-	// RancherAnnotation (Annotation): restarts the workload when you click Redeploy in Rancher. The [webhook](admission.md) checks it as a
-	// restart, unless the update also changes the rest of the Pod template.
-	// On: Pod template.
-	// Set by: You, through Rancher.
-	RancherAnnotation = "cattle.io/timestamp"
 	// SourcesAnnotation (Annotation): asks KICK which versions of the workload's sources it has read. Nothing is stored.
 	// On: KickRequest, in a dry run.
 	// Set by: The kubectl plugin.
@@ -47,7 +42,7 @@ const (
 // whose writes need no check.
 func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCondition {
 	notByKICK := condition{Name: "not-by-kick", Expression: "request.userInfo.username != " + strconv.Quote(account)}
-	restart := byKind(restartAtChanged(), annotationChanged(workload.RestartedAt)+" || "+rancherRedeploy())
+	restart := byKind(restartAtChanged(), annotationChanged(restartedAtKey)+" || "+restartByButton())
 	switch webhook {
 	case KickPolicy:
 		return []condition{{Name: "spec-written", Expression: specWritten}, {Name: "not-only-suspended", Expression: notOnlySuspended()}}
@@ -120,41 +115,47 @@ func notOnlySuspended() string {
 		fmt.Sprintf(same, "object") + " && " + fmt.Sprintf(same, "oldObject") + ")"
 }
 
-// valuesOf returns the expressions for the optional value of a field, after and before the update.
-func valuesOf(field workload.Field) (updated, old string) {
-	var path strings.Builder
-	for _, name := range field.Path() {
-		if !strings.ContainsAny(name, "./-") {
-			path.WriteString(".?" + name)
-		} else {
-			fmt.Fprintf(&path, "[?%q]", name)
-		}
+// annotationValues returns the expressions for an optional annotation of the Pod template, after and before the update. The key is an
+// expression too.
+func annotationValues(key string) (updated, old string) {
+	path := ".?spec.?template.?metadata.?annotations[?" + key + "]"
+	return "object" + path, "oldObject" + path
+}
+
+// restartedAtKey is the expression for the key of kubectl's annotation.
+var restartedAtKey = strconv.Quote(string(workload.RestartedAt))
+
+// anyButton matches if a condition holds for the annotation of any restart button.
+func anyButton(matches func(key string) string) string {
+	var keys []string
+	for _, button := range RestartButtons {
+		keys = append(keys, strconv.Quote(string(button.Annotation)))
 	}
-	return "object" + path.String(), "oldObject" + path.String()
+	return fmt.Sprintf("[%s].exists(key, %s)", strings.Join(keys, ", "), matches("key"))
 }
 
 // annotationChanged matches if an annotation of the Pod template is added or changed, even to the empty value.
-func annotationChanged(annotation workload.Field) string {
-	updated, old := valuesOf(annotation)
+func annotationChanged(key string) string {
+	updated, old := annotationValues(key)
 	return updated + ".hasValue() && " + updated + " != " + old
 }
 
-// rancherRedeploy matches Rancher's Redeploy. Rancher also writes its annotation with edits of the Pod spec, which every guard mode
-// allows.
-func rancherRedeploy() string {
-	return annotationChanged(RancherAnnotation) + " && object.?spec.?template.?spec == oldObject.?spec.?template.?spec"
+// restartByButton matches a click on a restart button. Rancher also writes its annotation with edits of the Pod spec, which every guard
+// mode allows.
+func restartByButton() string {
+	return anyButton(annotationChanged) + " && object.?spec.?template.?spec == oldObject.?spec.?template.?spec"
 }
 
 // rollback matches if an earlier timestamp replaces a later timestamp, as when an old revision is restored.
 func rollback() string {
-	byRancher := fmt.Sprintf("!(%s) && %s", annotationChanged(workload.RestartedAt), annotationMovedBack(RancherAnnotation))
-	return byKind(restartAtMovedBack(), annotationMovedBack(workload.RestartedAt)+" || "+byRancher)
+	ofButton := fmt.Sprintf("!(%s) && %s", annotationChanged(restartedAtKey), anyButton(annotationMovedBack))
+	return byKind(restartAtMovedBack(), annotationMovedBack(restartedAtKey)+" || "+ofButton)
 }
 
 // annotationMovedBack compares texts, because a parse error would deny the update. KICK writes timestamps in UTC, whose texts sort by
 // time.
-func annotationMovedBack(annotation workload.Field) string {
-	updated, old := valuesOf(annotation)
+func annotationMovedBack(key string) string {
+	updated, old := annotationValues(key)
 	return fmt.Sprintf(`%[1]s.orValue("").endsWith("Z") && %[2]s.orValue("").endsWith("Z") && %[1]s.orValue("") < %[2]s.orValue("")`,
 		updated, old)
 }

@@ -256,19 +256,21 @@ func TestAnArgoRolloutIsComparedByTheSecondOfItsRestartAt(t *testing.T) {
 }
 
 func TestTheGuardSeesEveryWriteThatTheRedirectorSees(t *testing.T) {
-	at := func(day, image string) string {
-		return `{"spec": {"template": {"spec": {"image": "` + image + `"},
-			"metadata": {"annotations": {"cattle.io/timestamp": "2026-12-` + day + `T00:00:00Z"}}}}}`
-	}
-	for updated, want := range map[string][]string{
-		at("17", "1"): {registration.Redirect, registration.Guard},
-		at("15", "1"): {registration.Redirect, registration.Rollback},
-		at("16", "1"): nil,
-		at("17", "2"): nil,
-	} {
-		for _, webhook := range []string{registration.Redirect, registration.Guard, registration.Rollback} {
-			if got := called(t, webhook, "alice", "UPDATE", at("16", "1"), updated); got != slices.Contains(want, webhook) {
-				t.Errorf("%s is called: %t for %s", webhook, got, updated)
+	for _, button := range registration.RestartButtons {
+		at := func(day, image string) string {
+			return `{"spec": {"template": {"spec": {"image": "` + image + `"},
+				"metadata": {"annotations": {"` + string(button.Annotation) + `": "2026-12-` + day + `T00:00:00Z"}}}}}`
+		}
+		for updated, want := range map[string][]string{
+			at("17", "1"): {registration.Redirect, registration.Guard},
+			at("15", "1"): {registration.Redirect, registration.Rollback},
+			at("16", "1"): nil,
+			at("17", "2"): nil,
+		} {
+			for _, webhook := range []string{registration.Redirect, registration.Guard, registration.Rollback} {
+				if got := called(t, webhook, "alice", "UPDATE", at("16", "1"), updated); got != slices.Contains(want, webhook) {
+					t.Errorf("%s is called: %t for %s", webhook, got, updated)
+				}
 			}
 		}
 	}

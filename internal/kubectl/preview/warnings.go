@@ -23,7 +23,10 @@ const recentRestartPeriod = 35 * 24 * time.Hour
 // ExternalRestartWarnings warns if the policies would refuse a restart like a recent restart by a user or another tool.
 func ExternalRestartWarnings(w *workload.Workload, before, after []policy.Policy, now time.Time) []string {
 	guardPolicy, _ := policy.StrictestGuard(policy.GuardPolicies(after, w.ForPolicy(), w.ForPolicy(), now))
-	stamps := []string{w.TemplateAnnotations()[registration.RancherAnnotation]}
+	var stamps []string
+	for _, button := range registration.RestartButtons {
+		stamps = append(stamps, w.TemplateAnnotations()[string(button.Annotation)])
+	}
 	// Argo's controller rewrites restartAt, so for a managed Argo Rollout the value may come from KICK.
 	rewritten := w.RolloutState().RestartsByEviction && policy.EffectiveFor(before, w.ForPolicy()).Managed()
 	if !w.HasOwnStamp() && !rewritten {

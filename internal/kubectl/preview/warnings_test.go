@@ -23,6 +23,8 @@ func TestRecentExternalRestartSuggestsRedirect(t *testing.T) {
 		want       bool
 	}{
 		"last night":     {own, "2026-08-06T02:00:00+02:00", v1alpha1.GuardEnforce, true},
+		"by OpenShift":   {"openshift.openshift.io/restartedAt", "2026-08-06T02:00:00.123Z", v1alpha1.GuardEnforce, true},
+		"by Aptakube":    {"aptakube.com/restartedAt", "2026-08-06T02:00:00.123456+00:00", v1alpha1.GuardEnforce, true},
 		"by Rancher":     {"cattle.io/timestamp", "2026-08-06T02:00:00Z", v1alpha1.GuardEnforce, true},
 		"last year":      {own, "2025-08-06T02:00:00Z", v1alpha1.GuardEnforce, false},
 		"by KICK":        {own, "2026-08-06T02:00:00.5Z", v1alpha1.GuardEnforce, false},
