@@ -167,6 +167,6 @@ func errorWithHint(err error) string {
 	case apierrors.IsForbidden(err) && strings.Contains(message, `" cannot `): // A quota or a webhook forbids in other words.
 		return message + "\nhttps://github.com/kick-dev/kick/blob/main/docs/kubectl-kick.md lists the permissions that each command needs."
 	default:
-		return session.WithCRDHint(message)
+		return message
 	}
 }

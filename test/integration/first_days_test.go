@@ -80,7 +80,8 @@ var _ = Describe("A plugin that is newer than the CRD", func() {
 		})
 		patch(ctx, fmt.Sprintf(`[{"op": "remove", "path": "%s/properties/overrideSuspend"}]`, manual))
 		Eventually(func() string { return stderrOf(ctx, restart...) }).WithContext(ctx).
-			Should(And(ContainSubstring("overrideSuspend"), ContainSubstring("the CRD kickrequests.kick.dev is older than this plugin")))
+			Should(And(ContainSubstring("overrideSuspend"), ContainSubstring("the CRD kickrequests.kick.dev is older than this plugin"),
+				Not(ContainSubstring("{"))))
 		expectRestarts(ctx, 0, w)
 	}, NodeTimeout(pollTimeout))
 })

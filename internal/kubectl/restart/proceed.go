@@ -100,7 +100,7 @@ func (g canaryGroup) writeToFollower(ctx context.Context, s *session.Session, ke
 func writeProceed(ctx context.Context, s *session.Session, r *v1alpha1.KickRequest, decision v1alpha1.Proceed) error {
 	written := r.DeepCopy()
 	written.Spec.Proceed = &decision
-	return s.Client.Patch(ctx, written, client.MergeFrom(r))
+	return connection.DescribeOldCRD(s.StrictWriter().Patch(ctx, written, client.MergeFrom(r)))
 }
 
 func isProceedRefused(err error) bool { return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) }

@@ -1,11 +1,21 @@
 package restart
 
 import (
+	"context"
 	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
@@ -31,5 +41,20 @@ func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
 	}
 	if group, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: "a"}, true); err != nil || group.canary != &requests[0] || len(group.followers) != 1 {
 		t.Errorf("with --override: %v, %d followers, %v", group.canary, len(group.followers), err)
+	}
+}
+
+func TestProceedFailsIfAnOldCRDWouldDropTheDecision(t *testing.T) {
+	oldCRD := func(_ context.Context, _ client.WithWatch, _ client.Object, _ client.Patch, options ...client.PatchOption) error {
+		if (&client.PatchOptions{}).ApplyOptions(options).FieldValidation != metav1.FieldValidationStrict {
+			return nil
+		}
+		refusal := field.Invalid(field.NewPath("patch"), "{}", `strict decoding error: unknown field "spec.proceed"`)
+		return apierrors.NewInvalid(schema.GroupKind{}, "", field.ErrorList{refusal})
+	}
+	s := &session.Session{Cluster: &connection.Cluster{Client: interceptor.NewClient(nil, interceptor.Funcs{Patch: oldCRD})}}
+	err := writeProceed(t.Context(), s, &v1alpha1.KickRequest{}, v1alpha1.Proceed{})
+	if err == nil || isProceedRefused(err) || !strings.Contains(err.Error(), "older than this plugin") {
+		t.Errorf("got %v", err)
 	}
 }

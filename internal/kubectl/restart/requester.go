@@ -48,7 +48,7 @@ type alreadyRequestedFunc func(existing *v1alpha1.KickRequest, wanted *v1alpha1.
 func (r *requester) requestRestart(
 	ctx context.Context, target *workload.Workload, effective policy.Effective, alreadyRequested alreadyRequestedFunc,
 ) (requestedRestart, error) {
-	writer := client.WithFieldValidation(r.Client, metav1.FieldValidationStrict) // An old CRD would drop an override.
+	writer := r.StrictWriter()
 	if r.options.DryRun {
 		writer = client.NewDryRunClient(writer)
 	}
@@ -79,7 +79,7 @@ func (r *requester) requestRestart(
 		err = fmt.Errorf("a webhook does not answer; run `kubectl kick doctor` to check whether KICK is down: %w", err)
 	}
 	if err != nil {
-		return result, err
+		return result, connection.DescribeOldCRD(err)
 	}
 	if r.options.OnRequest != nil {
 		r.options.OnRequest(result.request)

@@ -4,7 +4,6 @@ package session
 
 import (
 	"context"
-	"strings"
 	"sync"
 
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -46,15 +45,7 @@ func (s *Session) ShowServerWarnings() {
 	var shown sync.Map
 	s.OnWarning = func(warning string) {
 		if _, repeated := shown.LoadOrStore(warning, true); !repeated {
-			console.PrintErrLine("Warning: %s", WithCRDHint(warning))
+			console.PrintErrLine("Warning: %s", warning)
 		}
 	}
-}
-
-// WithCRDHint adds the likely cause to a message of the API server about a field that it does not know.
-func WithCRDHint(message string) string {
-	if !strings.Contains(message, `unknown field "spec.`) {
-		return message
-	}
-	return message + "; the CRD kickrequests.kick.dev is older than this plugin, so upgrade KICK together with its CRDs"
 }
