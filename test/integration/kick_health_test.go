@@ -169,6 +169,7 @@ var _ = Describe("When KICK cannot do its work", func() {
 		Expect(pluginFails(ctx, "doctor")).To(And(ContainSubstring("KICK is switched off"), Not(ContainSubstring("logs"))))
 		Eventually(func() string { return stderrOf(ctx, append(viewer, "status", "-n", namespace)...) }).WithContext(ctx).
 			Should(HavePrefix("Warning: KICK is not running"))
+		Expect(stderrOf(ctx, append(editor, "status", "-n", namespace)...)).To(HavePrefix("Warning: KICK is not running"))
 		for _, user := range [][]string{viewer, editor} { // They see only the finished request, which lacks the change.
 			Expect(pluginOutput(ctx, append(user, "explain", "deployment/web", "-n", namespace)...)).To(ContainSubstring("cannot be verified"))
 		}

@@ -91,4 +91,26 @@ var _ = Describe("Several replicas", func() {
 		Expect(err).To(HaveOccurred())
 		Expect(string(printed)).To(ContainSubstring("--replicas=2 needs --leader-elect"))
 	}, NodeTimeout(pollTimeout))
+
+	It("leave a Lease that the plugin does not mistake for an outage after leader election is switched off", longSpec, func(ctx SpecContext) {
+		namespace, _, _ := adoptedWeb(ctx)
+		editor := bindUserRole(ctx, namespace, "editor", "edit")
+		DeferCleanup(func(ctx SpecContext) {
+			Expect(upgradeKick(ctx, "replicas=2,leaderElection.enabled=true")).Error().NotTo(HaveOccurred())
+		})
+		Expect(upgradeKick(ctx, "replicas=1,leaderElection.enabled=false")).Error().NotTo(HaveOccurred())
+		kubectl(ctx, "patch", "lease", v1alpha1.LeaderLease, "-n", kickNamespace, "-p", `{"spec": {"renewTime": "2020-01-01T00:00:00.000000Z"}}`)
+		for _, user := range [][]string{nil, editor} {
+			Eventually(func() string { return stderrOf(ctx, append(user, "status", "-n", namespace)...) }).WithContext(ctx).
+				ShouldNot(ContainSubstring("KICK"))
+			report, _, _ := kick(ctx, append(user, "doctor", "-n", namespace)...)
+			Expect(report).To(ContainSubstring("leader election is disabled"))
+		}
+
+		scaleKick(ctx, 0)
+		for _, user := range [][]string{nil, editor} {
+			Expect(stderrOf(ctx, append(user, "status", "-n", namespace)...)).To(HavePrefix("Warning: KICK is not running"))
+			Expect(pluginFails(ctx, append(user, "doctor", "-n", namespace)...)).To(ContainSubstring("PROBLEM"))
+		}
+	}, NodeTimeout(pollTimeout*4))
 })

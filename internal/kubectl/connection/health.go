@@ -8,7 +8,9 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/health"
 )
 
@@ -22,17 +24,22 @@ type Health struct {
 	Unknown string
 	// NotPermitted is true if the user may not ask for the failures. That is normal for the role view.
 	NotPermitted bool
+	// withoutWebhook is true if the user has the permission to ask, but no webhook is registered that would answer.
+	withoutWebhook bool
 }
 
-const noLeader = "it has no leader"
+const (
+	noLeader      = "it has no leader"
+	webhookSilent = "its webhook does not answer"
+)
 
 // Health reads KICK's health for some namespaces. The empty namespace stands for all. A cluster without KICK's CRDs has no problem.
 func (c *Cluster) Health(ctx context.Context, namespaces ...string) Health {
 	if _, err := c.Client.RESTMapper().RESTMapping(RequestType.GroupVersionKind().GroupKind()); err != nil {
 		return Health{}
 	}
-	if cause := c.whyNotRunning(ctx); cause != "" {
-		return Health{NotRunning: cause}
+	if found := c.checkRunning(ctx, cmp.Or(cmp.Or(namespaces...), c.Namespace)); found.NotRunning != "" || found.Unknown != "" {
+		return found
 	}
 	failures, err := health.ReadFailures(ctx, c.Client, c.KickNamespace, c.Now())
 	switch {
@@ -57,29 +64,46 @@ func (c *Cluster) Health(ctx context.Context, namespaces ...string) Health {
 	return found
 }
 
-// whyNotRunning is empty if KICK runs, or if the user may not read what would show otherwise.
-func (c *Cluster) whyNotRunning(ctx context.Context) string {
+// checkRunning finds no problem if KICK runs, or if the user may not read what would show otherwise. It may ask KICK about the namespace.
+func (c *Cluster) checkRunning(ctx context.Context, namespace string) Health {
 	leader, leaseErr := health.ReadLeader(ctx, c.Client, c.KickNamespace)
 	if leaseErr == nil && leader.Pod != "" && !leader.Absent(c.Now()) {
-		return ""
+		return Health{}
 	}
 	manager, managerErr := c.Manager(ctx)
 	leaseShowsNoLeader := leaseErr == nil && leader.Absent(c.Now())
 	switch {
 	case managerErr != nil && leaseShowsNoLeader && !leader.RenewedAt.IsZero(): // Without a Lease, KICK may be in another namespace.
-		return noLeader
+		return c.AskForHealth(ctx, namespace).WithoutLeader()
 	case managerErr != nil:
-		return ""
+		return Health{}
 	case manager == nil:
-		return "it is not installed in namespace " + c.KickNamespace
+		return Health{NotRunning: "it is not installed in namespace " + c.KickNamespace}
 	case manager.SwitchedOff():
-		return fmt.Sprintf("it is switched off (the Deployment %s/%s has 0 replicas)", c.KickNamespace, manager.Deployment.Name)
+		name := client.ObjectKeyFromObject(manager.Deployment)
+		return Health{NotRunning: fmt.Sprintf("it is switched off (the Deployment %s has 0 replicas)", name)}
 	case leaseShowsNoLeader && manager.ElectsLeader():
-		return noLeader
+		return Health{NotRunning: noLeader}
 	case !manager.Ready():
-		return "none of its replicas is ready"
+		return Health{NotRunning: "none of its replicas is ready"}
 	default:
-		return ""
+		return Health{}
+	}
+}
+
+// WithoutLeader combines the result of AskForHealth with a Lease that shows no leader. The Lease alone does not prove an outage, because it
+// stays when leader election is switched off. The webhook knows that setting.
+func (h Health) WithoutLeader() Health {
+	switch {
+	case h.Unknown == webhookSilent:
+		return Health{NotRunning: noLeader}
+	case h.Unknown != "" || h.withoutWebhook:
+		return Health{Unknown: noLeader + ", so it restarts nothing unless leader election is switched off"}
+	case h.NotPermitted:
+		return Health{NotRunning: noLeader + " (if leader election is switched off, ask an administrator to delete the old Lease " +
+			v1alpha1.LeaderLease + ")"}
+	default:
+		return h
 	}
 }
 
@@ -91,9 +115,9 @@ func (c *Cluster) AskForHealth(ctx context.Context, namespace string) Health {
 	case err == nil:
 		return Health{Failures: answer.Summary}
 	case health.Unreachable(err):
-		return Health{Unknown: "its webhook does not answer"}
+		return Health{Unknown: webhookSilent}
 	case apierrors.IsForbidden(err), apierrors.IsInvalid(err): // Without the webhook, the question is an invalid request.
-		return Health{NotPermitted: true}
+		return Health{NotPermitted: true, withoutWebhook: apierrors.IsInvalid(err)}
 	default:
 		return Health{Unknown: err.Error()}
 	}

@@ -33,3 +33,21 @@ func TestAnUnansweredQuestionShowsNeitherHealthNorAnOutage(t *testing.T) {
 		t.Errorf("without the permission: got %+v", got)
 	}
 }
+
+func TestALeaseWithoutALeaderIsAnOutageOnlyIfKICKDoesNotSayOtherwise(t *testing.T) {
+	for name, tc := range map[string]struct {
+		answer              Health
+		notRunning, unknown bool
+	}{
+		"KICK needs no leader":   {answer: Health{}},
+		"KICK has no leader":     {answer: Health{NotRunning: noLeader}, notRunning: true},
+		"the webhook is down":    {answer: Health{Unknown: webhookSilent}, notRunning: true},
+		"the user may not ask":   {answer: Health{NotPermitted: true}, notRunning: true},
+		"there is no webhook":    {answer: Health{NotPermitted: true, withoutWebhook: true}, unknown: true},
+		"the API server is busy": {answer: Health{Unknown: "slow down"}, unknown: true},
+	} {
+		if got := tc.answer.WithoutLeader(); (got.NotRunning != "") != tc.notRunning || (got.Unknown != "") != tc.unknown {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}

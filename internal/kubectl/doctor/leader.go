@@ -15,17 +15,34 @@ import (
 )
 
 func checkLeader(ctx context.Context, c *checker) {
+	const singleReplica = "leader election is disabled: a single replica does all the work"
 	if !c.manager.ElectsLeader() {
 		c.hasLeader = c.manager.Ready()
-		c.ok("leader election is disabled: a single replica does all the work")
+		c.ok(singleReplica)
 		return
 	}
 	fix := fmt.Sprintf("check KICK's logs: kubectl -n %s logs -l %s", c.Namespace, c.podSelector())
 	if c.notInstalled {
 		fix = "install KICK"
 	}
-	switch leader, err := health.ReadLeader(ctx, c.Client, c.Namespace); {
-	case c.reportError(err, "the leader election Lease"):
+	leader, err := health.ReadLeader(ctx, c.Client, c.Namespace)
+	if c.reportError(err, "the leader election Lease") {
+		return
+	}
+	settingUnknown := c.manager == nil && !c.notInstalled
+	if settingUnknown && leader.Absent(c.Now()) && c.AskForHealth != nil {
+		_, answer := c.AskForHealth()
+		switch found := answer.WithoutLeader(); {
+		case found.Unknown != "":
+			c.report(Problem, "run kubectl kick doctor as an administrator", "cannot tell whether KICK works: %s", found.Unknown)
+			return
+		case found.NotRunning == "":
+			c.hasLeader = true
+			c.ok(singleReplica)
+			return
+		}
+	}
+	switch {
 	case leader == health.Leader{}:
 		c.report(Problem, fix, "no leader has been elected: the Lease %s/%s does not exist", c.Namespace, v1alpha1.LeaderLease)
 	case leader.Pod == "" && !leader.Absent(c.Now()): // The other replicas may not have noticed yet that the Lease is free.

@@ -2,10 +2,14 @@ package doctor_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
@@ -30,5 +34,27 @@ func TestASilentWebhookIsNoMissingPermission(t *testing.T) {
 	results := doctor.Run(t.Context(), in)
 	if !doctor.HasProblem(results) || !slices.ContainsFunc(results, func(r doctor.Result) bool { return strings.Contains(r.Detail, cause) }) {
 		t.Errorf("got %+v", results)
+	}
+}
+
+func TestAUserWhoCannotReadKICKsSettingsAsksWhetherItNeedsALeader(t *testing.T) {
+	for want, answer := range map[doctor.Status]connection.Health{
+		doctor.OK:      {},
+		doctor.Problem: {Unknown: "its webhook does not answer"},
+	} {
+		h := healthy(t)
+		in := h.input(t)
+		in.Client = interceptor.NewClient(in.Client.(client.WithWatch), interceptor.Funcs{
+			List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+				return apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no role"))
+			},
+		})
+		later := in.Now().Add(time.Hour)
+		in.Now = func() time.Time { return later }
+		in.AskForHealth = func() (string, connection.Health) { return "shop", answer }
+		results := doctor.Run(t.Context(), in)
+		if got := results[slices.IndexFunc(results, func(r doctor.Result) bool { return r.Check == "Leader" })]; got.Status != want {
+			t.Errorf("with the answer %+v: %+v", answer, got)
+		}
 	}
 }
