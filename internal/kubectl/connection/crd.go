@@ -14,8 +14,8 @@ func (c *Cluster) StrictWriter() client.Client {
 	return client.WithFieldValidation(c.Client, metav1.FieldValidationStrict)
 }
 
-// DescribeOldCRD replaces the error for a KickRequest with fields that its CRD lacks, because that error quotes the whole object. It returns
-// other errors unchanged.
+// DescribeOldCRD replaces the error for a KickRequest with fields that its CRD lacks, because that error quotes the whole object. It
+// returns other errors unchanged.
 func DescribeOldCRD(err error) error {
 	if err == nil {
 		return nil
