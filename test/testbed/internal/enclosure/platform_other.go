@@ -9,6 +9,6 @@ type cgroup struct{}
 // Missing names what this machine lacks for an enclosure in a folder.
 func Missing(string) []string { return []string{"Linux"} }
 
-func keep(orders) error { return errors.ErrUnsupported }
+func keep(roleArguments) error { return errors.ErrUnsupported }
 
-func runInit(orders) error { return errors.ErrUnsupported }
+func runInit(roleArguments) error { return errors.ErrUnsupported }
