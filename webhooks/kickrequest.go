@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/health"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
@@ -44,9 +45,12 @@ type kickRequestValidator struct {
 	account string
 }
 
-// ValidateCreate implements admission.Validator.
+// ValidateCreate implements admission.Validator. It admits the dry runs that ask about KICK's health, which name no real workload.
 func (v *kickRequestValidator) ValidateCreate(ctx context.Context, created *v1alpha1.KickRequest) (admission.Warnings, error) {
 	w := v.writeOf(ctx, &v1alpha1.KickRequest{}, created)
+	if w.dryRun && health.HasPlaceholder(created) {
+		return nil, nil
+	}
 	return nil, w.result(slices.Concat(validateName(created), w.validateMetadata(ctx), w.validateProceed(ctx), w.validateRestart(ctx)))
 }
 

@@ -80,7 +80,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 		{registration.Guard, guardPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: restarts, onDenied: denials.record}},
 		{registration.Redirect, redirectPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: &redirector{guard: restarts}}},
 		{registration.Sources, sourcesPath, &sourceStateHandler{
-			resolver: resolver, ledger: ledgerReader, health: healthHandler(live, options),
+			resolver: resolver, ledger: ledgerReader, health: newHealthReader(live, options),
 		}},
 	} {
 		var served http.Handler = &admission.Webhook{Handler: withMetrics(hook.name, hook.handler, counts)}

@@ -31,8 +31,8 @@ const sourcesPath = "/tell-sources"
 type sourceStateHandler struct {
 	resolver *facts.Resolver
 	ledger   ledger.LiveReader
-	// health responds to the question about KICK itself.
-	health admission.Handler
+	// health answers the question about KICK itself.
+	health healthReader
 }
 
 // Handle implements admission.Handler.
@@ -42,16 +42,26 @@ func (h *sourceStateHandler) Handle(ctx context.Context, request admission.Reque
 	if err := errors.Join(json.Unmarshal(request.Object.Raw, kickRequest), patched.UnmarshalJSON(request.Object.Raw)); err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
 	}
-	if kickRequest.Annotations[registration.SourcesAnnotation] == health.Question {
-		return h.health.Handle(ctx, request)
+	switch query := kickRequest.Annotations[registration.SourcesAnnotation]; query {
+	case health.Ping:
+		return admission.Allowed("")
+	case health.Question:
+		answer, err := h.health(ctx, request.Namespace)
+		if err != nil {
+			return admission.Errored(http.StatusInternalServerError, err)
+		}
+		if !health.HasPlaceholder(kickRequest) {
+			return admission.Denied(answer)
+		}
+		annotate(patched, registration.SourcesAnnotation, answer)
+	default:
+		target := kickRequest.Spec.TargetRef
+		states, err := h.readStates(ctx, workload.Key{Namespace: request.Namespace, Kind: target.Kind, Name: target.Name}, query)
+		if err != nil {
+			return admission.Errored(http.StatusInternalServerError, err)
+		}
+		annotate(patched, registration.SourcesAnnotation, string(states))
 	}
-	target := kickRequest.Spec.TargetRef
-	key := workload.Key{Namespace: request.Namespace, Kind: target.Kind, Name: target.Name}
-	text, err := h.readStates(ctx, key, kickRequest.Annotations[registration.SourcesAnnotation])
-	if err != nil {
-		return admission.Errored(http.StatusInternalServerError, err)
-	}
-	annotate(patched, registration.SourcesAnnotation, string(text))
 	return patchResponse(request, patched)
 }
 

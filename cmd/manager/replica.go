@@ -182,14 +182,14 @@ func (r *replica) webhookCheck() func(context.Context) error {
 	if !o.webhook {
 		return nil
 	}
+	pinger := &health.Pinger{Writer: r.mgr.GetClient(), Namespace: o.namespace}
 	return func(ctx context.Context) error {
 		if o.webhookConfiguration != "" {
 			if err := r.webhookTrust().Verify(ctx); err != nil {
 				return err
 			}
 		}
-		working := slices.DeleteFunc(slices.Clone(o.watchNamespaces), func(name string) bool { return r.watches.CheckOwn(name) != nil })
-		return health.CallWebhook(ctx, r.mgr.GetClient(), append(working, o.namespace)[0])
+		return pinger.Check(ctx)
 	}
 }
 

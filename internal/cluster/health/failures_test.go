@@ -51,7 +51,7 @@ func TestASummaryFitsIntoAnAnnotation(t *testing.T) {
 func TestUsersLearnOfAFailureOfAllNamespacesButNotItsError(t *testing.T) {
 	summary := health.Summarize([]health.Failure{health.NewFailure(workload.Key{}, since, "write its ledger", errors.New("bank: denied"))})
 	message, _ := health.Answer{Summary: summary.ForUsersOf("shop")}.Message()
-	answer, _ := health.AnswerIn(errors.New("admission webhook denied the request: " + message))
+	answer, _ := health.AnswerIn("admission webhook denied the request: " + message)
 	if !answer.MayConcern("shop") || strings.Contains(message, "bank") || !strings.Contains(summary.Failures[0].Message, "bank") {
 		t.Errorf("the shop is told %s, and the summary is %+v", message, summary)
 	}

@@ -8,21 +8,46 @@ import (
 	"fmt"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/registration"
+	"github.com/kick-dev/kick/internal/core/request"
 )
 
 // Question is the value of the annotation registration.SourcesAnnotation by which a user without access to KICK's namespace asks the
 // webhook for an Answer. No source has this name.
+//
+// The webhook admits a question that has the placeholder target, and puts the answer into the annotation. It denies any other question,
+// with the answer in its message. Older plugins know only that form, and older managers deny every question.
 const Question = "health"
 
-// answerPrefix precedes the Answer in the message with which the webhook refuses the dry run. An admitted dry run would not reach the user
-// if a quota or another webhook refuses KickRequests, which is just when the user needs the answer.
+// answerPrefix precedes the Answer, in the annotation and in the message of a denial.
 const answerPrefix = "this dry run only asked for KICK's health: "
+
+// placeholder makes the dry run of a request valid, although it is about no workload.
+var placeholder = v1alpha1.TargetRef{
+	APIVersion: appsv1.SchemeGroupVersion.String(), Kind: v1alpha1.Deployment, Name: "kick-health-check", UID: "none",
+}
+
+// HasPlaceholder reports whether the spec of a request has the placeholder target, and nothing else.
+func HasPlaceholder(dryRun *v1alpha1.KickRequest) bool {
+	return dryRun.Spec == v1alpha1.KickRequestSpec{TargetRef: placeholder}
+}
+
+// newDryRun returns a valid request that makes the API server call the webhook.
+func newDryRun(namespace, annotation string) *v1alpha1.KickRequest {
+	return &v1alpha1.KickRequest{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: namespace, Name: request.Name(placeholder.Kind, placeholder.Name), Labels: request.Labels(),
+			Annotations: map[string]string{registration.SourcesAnnotation: annotation},
+		},
+		Spec: v1alpha1.KickRequestSpec{TargetRef: placeholder},
+	}
+}
 
 // Answer is the health of KICK for the users of one namespace.
 type Answer struct {
@@ -31,43 +56,49 @@ type Answer struct {
 	Summary
 }
 
-// Message is the text of the webhook's refusal.
+// Message is the text that the webhook responds with.
 func (a Answer) Message() (string, error) {
 	text, err := json.Marshal(a)
 	return answerPrefix + string(text), err
 }
 
-// AnswerIn finds the answer in the error of a dry run, and returns false if the error has another cause.
-func AnswerIn(refusal error) (answer Answer, found bool) {
-	if refusal == nil {
-		return answer, false
-	}
-	_, text, found := strings.Cut(refusal.Error(), answerPrefix)
+// AnswerIn finds the answer in an annotation or an error message, and returns false if there is none.
+func AnswerIn(message string) (answer Answer, found bool) {
+	_, text, found := strings.Cut(message, answerPrefix)
 	return answer, found && json.Unmarshal([]byte(text), &answer) == nil
 }
 
 // Ask puts the Question about a namespace to the webhook, in a dry run. The error is nil only if the webhook has answered.
 func Ask(ctx context.Context, writer client.Writer, namespace string) (Answer, error) {
-	question := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{
-		Namespace: namespace, Name: Question, Annotations: map[string]string{registration.SourcesAnnotation: Question},
-	}}
-	refusal := writer.Create(ctx, question, client.DryRunAll)
-	if answer, answered := AnswerIn(refusal); answered {
+	answer, err := send(ctx, writer, newDryRun(namespace, Question))
+	if err == nil || Unreachable(err) || lacksPermission(err) {
+		return answer, err
+	}
+	// A quota or another webhook may have refused the admitted dry run, which is just when the user needs the answer. A denial by KICK's
+	// mutating webhook comes before both.
+	toDeny := newDryRun(namespace, Question)
+	toDeny.Spec = v1alpha1.KickRequestSpec{}
+	return send(ctx, writer, toDeny)
+}
+
+func send(ctx context.Context, writer client.Writer, question *v1alpha1.KickRequest) (Answer, error) {
+	err := writer.Create(ctx, question, client.DryRunAll)
+	response := question.Annotations[registration.SourcesAnnotation]
+	if err != nil {
+		response = err.Error()
+	}
+	if answer, answered := AnswerIn(response); answered {
 		return answer, nil
 	}
-	return Answer{}, cmp.Or(refusal, errors.New("the dry run was admitted"))
+	return Answer{}, cmp.Or(err, errors.New("the dry run was admitted"))
 }
 
-// Unreachable reports whether an error of Ask says that the API server could not call the webhook.
+// lacksPermission tells a denial by the authorizer from one by admission (k8s.io/apiserver, forbiddenMessage).
+func lacksPermission(err error) bool {
+	return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "cannot create resource")
+}
+
+// Unreachable reports whether the error of a dry run says that the API server could not call the webhook.
 func Unreachable(err error) bool {
 	return apierrors.IsInternalError(err) && strings.Contains(err.Error(), fmt.Sprintf("failed calling webhook %q", registration.Sources))
-}
-
-// CallWebhook returns an error if the API server cannot reach KICK's webhooks. Nothing else shows that, because the webhooks for restarts
-// fail open. Other refusals of the dry run, for example in a terminating namespace, say nothing about the webhooks.
-func CallWebhook(ctx context.Context, writer client.Writer, namespace string) error {
-	if _, err := Ask(ctx, writer, namespace); Unreachable(err) || errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("the API server cannot call KICK's webhooks; kubectl kick doctor checks their certificate and Service: %w", err)
-	}
-	return nil
 }
