@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -25,7 +26,7 @@ const (
 )
 
 // failureReporter tells users about the work that KICK cannot finish, whatever the cause: in a warning on each workload, in the metrics,
-// and in the Lease that the kubectl plugin reads.
+// in the log, and in the Lease that the kubectl plugin reads.
 type failureReporter struct {
 	// sources list the current failures.
 	sources   []func(context.Context) []health.Failure
@@ -57,7 +58,7 @@ func (r *failureReporter) Start(ctx context.Context) error {
 
 func (r *failureReporter) report(ctx context.Context) {
 	failures := r.collect(ctx)
-	r.current.Store(&failures)
+	logNew(ctx, ptr.Deref(r.current.Swap(&failures), nil), failures)
 	ctx, cancel := context.WithTimeout(ctx, health.PublishInterval)
 	defer cancel()
 	if len(failures) > 0 || r.published || r.now().Sub(r.publishedAt).Abs() >= health.RenewInterval {
@@ -69,6 +70,19 @@ func (r *failureReporter) report(ctx context.Context) {
 		}
 	}
 	r.warn(ctx, failures)
+}
+
+// logNew logs each failure once. Some have no other line in the log, such as an unreachable webhook or a conflict that keeps coming back.
+func logNew(ctx context.Context, before, failures []health.Failure) {
+	logged := health.Summarize(before).Failures
+	for _, failure := range health.Summarize(failures).Failures {
+		isSame := func(other health.Failure) bool {
+			return other.Workload() == failure.Workload() && other.Since.Equal(failure.Since)
+		}
+		if !slices.ContainsFunc(logged, isSame) {
+			ctrl.LoggerFrom(ctx).Error(nil, "KICK cannot finish some of its work", "failure", failure.String())
+		}
+	}
 }
 
 // collect has a timeout, because a cache that cannot be filled blocks its readers.

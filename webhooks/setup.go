@@ -91,13 +91,17 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 	}
 }
 
-// withMetrics records the result and the duration of each response of a webhook.
+// withMetrics records the result and the duration of each response of a webhook, and logs the failures.
 func withMetrics(webhook string, next admission.Handler, counts *report.Admission) admission.HandlerFunc {
 	counts.InitWebhook(webhook)
 	return func(ctx context.Context, request admission.Request) admission.Response {
 		begin := time.Now()
 		response := next.Handle(ctx, request)
-		counts.RecordResponse(webhook, admissionResultOf(response), time.Since(begin))
+		result := admissionResultOf(response)
+		counts.RecordResponse(webhook, result, time.Since(begin))
+		if result == report.AdmissionFailed && response.Result != nil {
+			ctrl.LoggerFrom(ctx).Error(nil, "cannot check an admission request", "webhook", webhook, "reason", response.Result.Message)
+		}
 		return response
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	_ "k8s.io/client-go/plugin/pkg/client/auth" // The auth providers of a kubeconfig, as in kubectl.
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/process"
@@ -43,8 +42,8 @@ func run(o options) error {
 		return nil
 	}
 	process.TuneGC(o.pprofAddress != "" && o.pprofAddress != "0")
-	ctrl.SetLogger(zap.New(zap.UseFlagOptions(&o.logging)))
 	ctx := ctrl.SetupSignalHandler()
+	telemetry.SetLogger(telemetry.NewLogger(ctx, o.logging, o.namespace))
 	probes, err := readiness.ServeProbes(o.probeAddress)
 	if err != nil {
 		return fmt.Errorf("serve the probes: %w", err)

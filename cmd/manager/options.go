@@ -66,6 +66,8 @@ func parseOptions(arguments []string) (options, error) {
 	o.bindGuard(flags)
 	flags.BoolVar(&o.showVersion, "version", false, "Print the version and exit.")
 	o.logging.BindFlags(flags)
+	flags.Lookup("zap-devel").Usage = "Log for a console, at the level debug, with a stack trace for each error. " +
+		"The default is JSON at the level info, with stack traces only for panics."
 	if err := flags.Parse(arguments); err != nil {
 		return o, err
 	}

@@ -157,7 +157,7 @@ func (r *Controller) updateStatus(
 	}
 	before := meta.FindStatusCondition(current.Status.Conditions, v1alpha1.ConditionReady)
 	if before == nil || before.Reason != result.reason {
-		ctrl.LoggerFrom(ctx).Info("notification status changed", "reason", result.reason, "message", result.message)
+		report.Log(ctrl.LoggerFrom(ctx), result.stalled, "notification status changed", "reason", result.reason, "message", result.message)
 		r.Events.NotificationStatusChanged(changed, result.reason, result.message, result.stalled)
 	}
 	return nil

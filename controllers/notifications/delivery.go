@@ -212,6 +212,6 @@ func (d *delivery) requeueAfter() time.Duration {
 
 func (d *delivery) drop(ctx context.Context, event notify.Event, reason string) error {
 	d.Metrics.RecordNotification(d.notification.Spec.Format, report.MessageDropped)
-	d.log(ctx, event).Info("dropped a message", "reason", reason)
+	d.log(ctx, event).Error(nil, "dropped a message", "reason", reason)
 	return d.finish(ctx, event)
 }

@@ -37,7 +37,7 @@ func (d *delivery) storePending(ctx context.Context) error {
 		}
 		for range len(before.Pending) + 1 - len(record.Pending) {
 			d.Metrics.RecordNotification(d.notification.Spec.Format, report.MessageDropped)
-			ctrl.LoggerFrom(ctx).Info("dropped a message", "request", request.Name, "workload", event.Workload.Name,
+			ctrl.LoggerFrom(ctx).Error(nil, "dropped a message", "request", request.Name, "workload", event.Workload.Name,
 				"reason", "the KickRequest has too many undelivered messages, and KICK keeps the newer ones")
 		}
 		if err := d.writeRecord(ctx, request, record); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/core/notify"
+	"github.com/kick-dev/kick/internal/report"
 )
 
 // testID identifies the test message that a notification asks for. It is empty for none.
@@ -61,5 +62,5 @@ func (d *delivery) finishTest(ctx context.Context, failure string) {
 	d.state.lastTest = &v1alpha1.NotificationTest{
 		ID: testID(d.notification), Time: metav1.NewTime(d.now.Truncate(time.Second)), Delivered: failure == "", Failure: failure,
 	}
-	ctrl.LoggerFrom(ctx).Info("tested a notification", "delivered", d.state.lastTest.Delivered, "reason", failure)
+	report.Log(ctrl.LoggerFrom(ctx), failure != "", "tested a notification", "delivered", d.state.lastTest.Delivered, "reason", failure)
 }

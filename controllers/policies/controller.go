@@ -91,18 +91,19 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	if err := r.Client.Status().Patch(ctx, changed, patch, client.FieldOwner(v1alpha1.FieldManager)); err != nil {
 		return ctrl.Result{}, fmt.Errorf("store the status of policy %s: %w", name, err)
 	}
-	r.recordReasonChange(current, changed)
+	r.recordReasonChange(ctx, current, changed)
 	return result, nil
 }
 
-// recordReasonChange emits an event when the reason of a policy changes. A new policy gets an event only if it is stalled.
-func (r *Controller) recordReasonChange(old, stored v1alpha1.Policy) {
+// recordReasonChange emits an event and a log line when the reason of a policy changes. A new policy gets them only if it is stalled.
+func (r *Controller) recordReasonChange(ctx context.Context, old, stored v1alpha1.Policy) {
 	before := meta.FindStatusCondition(old.State().Conditions, v1alpha1.ConditionReady)
 	after := meta.FindStatusCondition(stored.State().Conditions, v1alpha1.ConditionReady)
 	stalled := meta.IsStatusConditionTrue(stored.State().Conditions, v1alpha1.ConditionStalled)
 	newAndStalled := before == nil && stalled
 	reasonChanged := before != nil && before.Reason != after.Reason
 	if newAndStalled || reasonChanged {
+		report.Log(ctrl.LoggerFrom(ctx), stalled, "policy status changed", "reason", after.Reason, "message", after.Message)
 		r.Events.PolicyStatusChanged(stored, after.Reason, after.Message, stalled)
 	}
 }

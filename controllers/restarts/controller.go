@@ -323,7 +323,7 @@ func (r *reconciliation) store(
 	saved, err := r.saveStatus(ctx, kickRequest, step.Status)
 	if err == nil && changed {
 		r.reportTransition(ctx, kickRequest, saved, now)
-		r.warn(kickRequest, saved, step)
+		r.warn(ctx, kickRequest, saved, step)
 	}
 	return saved, err
 }

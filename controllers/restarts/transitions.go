@@ -2,6 +2,7 @@ package restarts
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -36,15 +38,13 @@ func (r *reconciliation) reportTransition(ctx context.Context, old, stored *v1al
 	if enteredDryRun || causesChanged {
 		r.Events.DryRun(target.Object(), stored)
 	}
+	stalled := requeststatus.IsStalled(&stored.Status)
+	if becameStalled := stalled && !requeststatus.IsStalled(&old.Status); transitioned || becameStalled {
+		logMove(ctx, &old.Status, &stored.Status)
+	}
 	if !transitioned {
 		return
 	}
-	log := ctrl.LoggerFrom(ctx)
-	needsNoRestart := after.Reason == v1alpha1.ReasonAlreadyFresh || after.Reason == v1alpha1.ReasonSecretsNotFollowed
-	if before == nil && needsNoRestart { // A first start would write this line for every workload.
-		log = log.V(1)
-	}
-	log.Info("request moved", "from", string(old.Status.Phase), "to", string(phase), "reason", after.Reason, "message", after.Message)
 	switch phase {
 	case v1alpha1.PhaseSucceeded:
 		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeSucceeded)
@@ -56,9 +56,20 @@ func (r *reconciliation) reportTransition(ctx context.Context, old, stored *v1al
 	default:
 	}
 	if !dryRun && shouldEmitEvent(phase, before, after) {
-		stalled := meta.IsStatusConditionTrue(stored.Status.Conditions, v1alpha1.ConditionStalled)
 		r.Events.RequestStatusChanged(target.Object(), stored, after.Reason, after.Message, stalled)
 	}
+}
+
+// logMove writes one line about the new state of a request, as an error if the request has failed or is stalled.
+func logMove(ctx context.Context, old, stored *v1alpha1.KickRequestStatus) {
+	log := ctrl.LoggerFrom(ctx)
+	ready := stored.Ready()
+	needsNoRestart := ready.Reason == v1alpha1.ReasonAlreadyFresh || ready.Reason == v1alpha1.ReasonSecretsNotFollowed
+	if len(old.Conditions) == 0 && needsNoRestart { // A first start would write this line for every workload.
+		log = log.V(1)
+	}
+	report.Log(log, stored.Phase == v1alpha1.PhaseFailed || requeststatus.IsStalled(stored), "request moved",
+		"from", string(old.Phase), "to", string(stored.Phase), "reason", ready.Reason, "message", ready.Message)
 }
 
 // logEnd writes one line about a restart that has just got its result. Only the newest restart of a history changes.
@@ -66,9 +77,13 @@ func logEnd(ctx context.Context, old, stored []v1alpha1.RestartRecord) {
 	if len(stored) == 0 || stored[0].EndedAt == nil {
 		return
 	}
-	if len(old) == 0 || !equality.Semantic.DeepEqual(old[0], stored[0]) {
-		ctrl.LoggerFrom(ctx).Info("restart ended", report.LogValues(&stored[0])...)
+	ended := &stored[0]
+	values := report.LogValues(ended)
+	if len(old) > 0 && old[0].EndedAt != nil && reflect.DeepEqual(report.LogValues(&old[0]), values) {
+		return
 	}
+	failed := ended.Result != v1alpha1.ReasonSucceeded && requeststatus.HasFailed(ended) // A late success keeps its failure.
+	report.Log(ctrl.LoggerFrom(ctx), failed, "restart ended", values...)
 }
 
 // startedRestart returns the version of the request that has a restart to report, nil for none. The issued stamps are known to have been

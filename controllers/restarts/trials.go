@@ -3,25 +3,40 @@ package restarts
 import (
 	"cmp"
 	"context"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/trial"
+	"github.com/kick-dev/kick/internal/report"
 )
 
-// storeTrials makes the workload's results as a canary durable.
+// storeTrials makes the workload's results as a canary durable, and then logs the new ones.
 func (r *reconciliation) storeTrials(ctx context.Context, own canary.Trials) error {
 	gathered := &r.gathering.Facts
 	if len(own)+len(gathered.Trials) == 0 {
 		return nil
 	}
 	gathered.Trials = own
-	return r.Ledger.UpdateTrials(ctx, gathered.Namespace, func(all canary.Trials) canary.Trials {
-		return trial.Replace(all, r.gathering.Workload.Key.ID(), own)
+	id := r.gathering.Workload.Key.ID()
+	var ended canary.Trials
+	err := r.Ledger.UpdateTrials(ctx, gathered.Namespace, func(all canary.Trials) canary.Trials {
+		replaced := trial.Replace(all, id, own)
+		ended = trial.NewResults(all.By(id), replaced.By(id))
+		return replaced
 	})
+	if err != nil {
+		return err
+	}
+	for _, result := range ended {
+		report.Log(ctrl.LoggerFrom(ctx), result.Result == v1alpha1.TrialFailed, "canary trial ended", "result", string(result.Result),
+			"source", string(result.Change.Kind)+"/"+result.Change.Name, "changedAt", result.Change.ChangedAt.UTC().Format(time.RFC3339))
+	}
+	return nil
 }
 
 // skipCanaries stores the request's spec.proceed in the trials of some canaries, and wakes all workloads that wait for them.

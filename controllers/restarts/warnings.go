@@ -1,8 +1,11 @@
 package restarts
 
 import (
+	"context"
 	"hash/crc32"
 	"strings"
+
+	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -10,18 +13,20 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-// warn emits the warning events that do not change the state of a request.
-func (r *reconciliation) warn(old, written *v1alpha1.KickRequest, step request.Step) {
+// warn emits the warning events that do not change the state of a request. It also logs those that can end in an outage.
+func (r *reconciliation) warn(ctx context.Context, old, written *v1alpha1.KickRequest, step request.Step) {
 	target := r.gathering.Workload.Object()
 	gathered := &r.gathering.Facts
 	if at := written.Status.CertificateWarnedAt(); at != nil && !at.Equal(old.Status.CertificateWarnedAt()) {
 		r.Events.CertificateExpiresFirst(target, written)
+		ctrl.LoggerFrom(ctx).Error(nil, "the Pods' certificate may expire before their restart", "message", written.Status.Ready().Message)
 	}
 	if current := written.Status.CurrentRollout; step.Stamp != "" && requeststatus.Flapping(current) {
 		r.Events.SourceFlapping(target, written, current.StreakWriters)
 	}
 	if step.ImmutableWarning != "" {
 		r.Events.ImmutableRecreated(target, written, step.ImmutableWarning)
+		ctrl.LoggerFrom(ctx).Error(nil, "Pods may have the old content of an immutable source", "message", step.ImmutableWarning)
 	}
 	if step.Stamp != "" && gathered.Budgets.Forbidden && gathered.Policy.RespectsBudgets() {
 		r.Events.BudgetsForbidden(target, written)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"regexp"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -75,18 +76,34 @@ func (c Checks) Add(name string, check healthz.Checker) {
 // numbers matches durations, ports and the like. Two reasons that differ only in numbers count as the same.
 var numbers = regexp.MustCompile(`[0-9]+`)
 
-// withLog logs why a check fails, whenever the reason changes. The probe's response only names the check.
+// startupTime is how long a check may fail before that is an error. Every replica begins unready.
+const startupTime = 5 * time.Minute
+
+// withLog logs why a check fails: whenever the reason changes, and as an error if the failure lasts. The probe's response only names the
+// check.
 func withLog(log logr.Logger, name string, check healthz.Checker) healthz.Checker {
-	var last atomic.Value
+	var mu sync.Mutex
+	var lastReason string
+	var errorAt time.Time
 	return func(r *http.Request) error {
 		err := check(r)
-		reason := ""
-		if err != nil {
-			reason = numbers.ReplaceAllString(err.Error(), "")
+		mu.Lock()
+		defer mu.Unlock()
+		if err == nil {
+			lastReason = ""
+			return nil
 		}
-		if previous := last.Swap(reason); err != nil && previous != reason {
+		if lastReason == "" {
+			errorAt = time.Now().Add(startupTime)
+		}
+		reason := numbers.ReplaceAllString(err.Error(), "")
+		if time.Now().After(errorAt) {
+			log.Error(err, "still not ready", "check", name)
+			errorAt = time.Now().Add(startupTime)
+		} else if reason != lastReason {
 			log.Info("not ready", "check", name, "reason", err.Error())
 		}
+		lastReason = reason
 		return err
 	}
 }

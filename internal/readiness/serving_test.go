@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-logr/logr/funcr"
@@ -172,6 +173,21 @@ func TestEachNewReasonForNotBeingReadyIsLogged(t *testing.T) {
 			t.Errorf("line %d is %s, want one that names the check and %q", i, logged[i], reason)
 		}
 	}
+}
+
+func TestAReplicaThatStaysUnreadyLogsAnError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var logged []string
+		log := funcr.New(func(_, line string) { logged = append(logged, line) }, funcr.Options{})
+		check := withLog(log, "trust", func(*http.Request) error { return errors.New("no CA") })
+		for range 8 {
+			_ = check(httptest.NewRequest(http.MethodGet, "/readyz", nil))
+			time.Sleep(time.Minute)
+		}
+		if len(logged) != 2 || strings.Contains(logged[0], `"error"`) || !strings.Contains(logged[1], `"error"="no CA"`) {
+			t.Errorf("logged %q, want information and then one error", logged)
+		}
+	})
 }
 
 func freePort(t *testing.T) int {

@@ -1,5 +1,5 @@
-// Package telemetry sets up the manager's trace exporter and the authorization of its metrics endpoint. Package report defines the traces
-// and metrics.
+// Package telemetry sets up the manager's log, its trace exporter and the authorization of its metrics endpoint. Package report defines
+// the traces and metrics.
 package telemetry
 
 import (
@@ -95,7 +95,7 @@ func logDrops(log logr.Logger) func(error) {
 	sometimes := &rate.Sometimes{Interval: dropLogInterval}
 	return func(err error) {
 		sometimes.Do(func() {
-			log.Info("traces were dropped; further drops are not logged for a while", "reason", err.Error())
+			log.Error(err, "traces were dropped; further drops are not logged for a while")
 		})
 	}
 }

@@ -29,13 +29,21 @@ const (
 // WaitFor calls probe until the API server answers or ctx ends. It returns any error that a retry cannot fix.
 func WaitFor(ctx context.Context, log logr.Logger, probe func(context.Context) error) error {
 	sometimes := &rate.Sometimes{First: 1, Interval: logInterval}
+	lasting := false
 	var lastErr error
 	_ = wait.PollUntilContextCancel(ctx, retryInterval, true, func(ctx context.Context) (bool, error) {
 		lastErr = probe(ctx)
 		if !isTransient(lastErr) {
 			return true, nil
 		}
-		sometimes.Do(func() { log.Info("waiting for the API server", "reason", lastErr.Error()) })
+		sometimes.Do(func() {
+			if lasting {
+				log.Error(lastErr, "still waiting for the API server")
+			} else {
+				log.Info("waiting for the API server", "reason", lastErr.Error())
+			}
+			lasting = true
+		})
 		return false, nil
 	})
 	if ctx.Err() != nil {

@@ -5,7 +5,6 @@ package argocache
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -106,7 +105,7 @@ func (c *Cache) Availability(ctx context.Context, namespace string) dynamiccache
 func (c *Cache) readable(ctx context.Context, namespace string) (bool, error) {
 	found := c.Availability(ctx, namespace)
 	if found.State == dynamiccache.Pending {
-		return false, errors.New(found.Message)
+		return false, dynamiccache.PendingError(found.Message)
 	}
 	return found.State == dynamiccache.Readable, nil
 }
@@ -147,7 +146,7 @@ func (c *Cache) Referencing(ctx context.Context, deployment *workload.Workload) 
 			return cmp.Compare(a.(*workload.Rollout).Name, b.(*workload.Rollout).Name)
 		})), nil
 	case found.State == dynamiccache.Pending:
-		return nil, errors.New(found.Message)
+		return nil, dynamiccache.PendingError(found.Message)
 	case found.State == dynamiccache.Forbidden:
 		return nil, workload.ErrArgoRolloutsForbidden
 	default:

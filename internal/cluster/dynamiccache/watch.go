@@ -107,6 +107,11 @@ func (w *Watch) availability(namespaces ...string) Availability {
 	}
 }
 
+// PendingError is the error of a read while a kind is Pending, which is usual for a new leader. The watcher logs what makes that last.
+type PendingError string
+
+func (e PendingError) Error() string { return string(e) }
+
 // ForbiddenError returns the API server's error while a namespace is Forbidden. The error distinguishes a missing permission from
 // rejected credentials.
 func (w *Watch) ForbiddenError() (err error) {
@@ -175,9 +180,9 @@ func (w *Watch) update(ctx context.Context, change func()) {
 	log := ctrl.LoggerFrom(ctx).WithValues("resource", w.kind.Resource.GroupResource().String())
 	switch {
 	case after.State == Forbidden: // The API server's answer names the account and the exact permission.
-		log.Info("not watching an optional resource", "reason", after.Message, "error", w.ForbiddenError())
+		log.Error(w.ForbiddenError(), "not watching an optional resource", "reason", after.Message)
 	case forbiddenAfter > 0:
-		log.Info("not watching an optional resource in some namespaces", "error", w.ForbiddenError())
+		log.Error(w.ForbiddenError(), "not watching an optional resource in some namespaces")
 	case after.State == Readable:
 		log.Info("watching")
 	case after.State == Absent:
@@ -199,6 +204,19 @@ func (w *Watch) needsDiscovery(ctx context.Context) (bool, error) {
 	}
 	wanted, err := w.kind.Wanted(ctx)
 	return wanted && err == nil, err
+}
+
+// stillAbsent reports whether the kind was absent, and the API server does not list its group version. Asking for that version would
+// leave a failed request in the audit log in every round.
+func (w *Watch) stillAbsent(getGroups func() (*metav1.APIGroupList, error)) bool {
+	w.mu.Lock()
+	wasAbsent := !w.discoveredAt.IsZero() && len(w.reflectors) == 0
+	w.mu.Unlock()
+	if !wasAbsent {
+		return false
+	}
+	groups, err := getGroups()
+	return err == nil && !slices.Contains(metav1.ExtractGroupVersions(groups), w.kind.Resource.GroupVersion().String())
 }
 
 // handleDiscovery starts or stops the reflectors after a discovery. Only the discovery calls it, so calls never overlap.

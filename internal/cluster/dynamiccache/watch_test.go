@@ -219,6 +219,25 @@ func TestWaitForSyncDiscoversAnUnwantedKindOncePerPeriod(t *testing.T) {
 	f.expectSyncState(Readable)
 }
 
+func TestAnAbsentGroupIsNotRequestedAgain(t *testing.T) {
+	t.Parallel()
+	kinds := &discoveryfake.FakeDiscovery{Fake: &clienttesting.Fake{}}
+	watcher := NewWithClients(nil, kinds)
+	watcher.Add(Kind{Resource: lamps, Wanted: func(context.Context) (bool, error) { return true, nil }})
+	var requested []string
+	for range 3 {
+		if err := watcher.Discover(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, action := range kinds.Actions() {
+		requested = append(requested, action.GetResource().Resource)
+	}
+	if got := fmt.Sprint(requested); got != "[resource group group]" {
+		t.Errorf("requested %s, want only the list of groups after the first discovery", got)
+	}
+}
+
 func TestAnOutdatedDiscoveryIsRepeated(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, Kind{})

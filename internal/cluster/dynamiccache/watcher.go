@@ -55,7 +55,7 @@ type Kind struct {
 // Watcher discovers and watches the kinds that were added to it.
 type Watcher struct {
 	dynamic   dynamic.Interface
-	discovery discovery.ServerResourcesInterface
+	discovery discovery.DiscoveryInterface
 	clock     clock.PassiveClock
 	triggers  chan struct{}
 
@@ -73,11 +73,12 @@ func New(config *rest.Config, connections *http.Client) (*Watcher, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a discovery client: %w", err)
 	}
+	kinds.UseLegacyDiscovery = true // The aggregated list of groups has every resource too.
 	return NewWithClients(objects, kinds), nil
 }
 
 // NewWithClients returns a watcher that uses the given clients.
-func NewWithClients(objects dynamic.Interface, kinds discovery.ServerResourcesInterface) *Watcher {
+func NewWithClients(objects dynamic.Interface, kinds discovery.DiscoveryInterface) *Watcher {
 	return &Watcher{dynamic: objects, discovery: kinds, clock: clock.RealClock{}, triggers: make(chan struct{}, 1)}
 }
 
@@ -129,11 +130,14 @@ func (w *Watcher) Discover(ctx context.Context) error {
 	watches := slices.Clone(w.watches)
 	w.mu.Unlock()
 	var errs []error
+	groups := sync.OnceValues(w.discovery.ServerGroups)
 	for _, watch := range watches {
 		due, err := watch.needsDiscovery(ctx)
 		if due {
 			var served bool
-			served, err = w.served(watch.kind.Resource)
+			if !watch.stillAbsent(groups) {
+				served, err = w.served(watch.kind.Resource)
+			}
 			watch.handleDiscovery(ctx, served, err)
 		}
 		errs = append(errs, err)

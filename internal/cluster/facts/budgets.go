@@ -74,6 +74,6 @@ func (g *Gathering) readServerVersion(ctx context.Context) {
 	}
 	var err error
 	if g.Facts.Budgets.ServerVersion, err = g.Resolver.ServerVersion(ctx); err != nil {
-		logr.FromContextOrDiscard(ctx).Error(err, "Assuming that the StatefulSet controller ignores maxUnavailable")
+		logr.FromContextOrDiscard(ctx).Error(err, "cannot read the server's version; ignoring a StatefulSet's maxUnavailable")
 	}
 }

@@ -65,6 +65,7 @@ func New(config *rest.Config, transport *http.Client, options Options) (*Reader,
 	if err != nil {
 		return nil, fmt.Errorf("create a discovery client: %w", err)
 	}
+	kinds.UseLegacyDiscovery = true // The aggregated list of groups has every resource too.
 	return newReader(client, kinds, options), nil
 }
 

@@ -66,7 +66,7 @@ func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 		s.records[source] = record
 	}
 	if unreadable > 0 {
-		log.FromContext(ctx).Info("cannot read some ledger records; KICK treats their Secrets and ConfigMaps as read for the first time",
+		log.FromContext(ctx).Error(nil, "cannot read some ledger records; KICK treats their sources as read for the first time",
 			"ledger", object.Name, "records", unreadable)
 	}
 }

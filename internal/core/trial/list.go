@@ -26,15 +26,28 @@ func Replace(all canary.Trials, id canary.ID, own canary.Trials) canary.Trials {
 	others := all.Where(func(trial v1alpha1.Trial) bool { return trial.Kind != id.Kind || trial.Name != id.Name })
 	stored := all.By(id)
 	for _, trial := range own {
-		isSame := func(other v1alpha1.Trial) bool {
-			return canary.SourceOf(other) == canary.SourceOf(trial) && other.StartedAt.Equal(&trial.StartedAt)
-		}
-		if i := slices.IndexFunc(stored, isSame); i >= 0 {
+		if i := indexOf(stored, trial); i >= 0 {
 			trial.FollowerProceed = stored[i].FollowerProceed
 		}
 		others = append(others, trial)
 	}
 	return pruned(others)
+}
+
+// NewResults returns the trials of one workload that have passed or failed since an earlier version of its trials.
+func NewResults(before, after canary.Trials) canary.Trials {
+	return after.Where(func(trial v1alpha1.Trial) bool {
+		i := indexOf(before, trial)
+		known := i >= 0 && before[i].Result == trial.Result
+		return trial.Result != v1alpha1.TrialTrying && !known
+	})
+}
+
+// indexOf finds another version of a trial among the trials of the same workload. It returns -1 for none.
+func indexOf(own canary.Trials, trial v1alpha1.Trial) int {
+	return slices.IndexFunc(own, func(other v1alpha1.Trial) bool {
+		return canary.SourceOf(other) == canary.SourceOf(trial) && other.StartedAt.Equal(&trial.StartedAt)
+	})
 }
 
 // Skip returns the trials of a namespace with a follower's decision to go on without one restart of a canary.

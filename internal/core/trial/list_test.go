@@ -53,3 +53,22 @@ func TestADeniedOrPostponedRestartIsNoTrialToMigrate(t *testing.T) {
 		}
 	}
 }
+
+func TestAResultIsNewOnlyOnce(t *testing.T) {
+	trying := canary.Trials{of("a", "db", 1, v1alpha1.TrialTrying)}
+	failed := canary.Trials{of("a", "db", 1, v1alpha1.TrialFailed)}
+	for name, tc := range map[string]struct {
+		before, after canary.Trials
+		want          int
+	}{
+		"a trial begins":        {nil, trying, 0},
+		"it fails":              {trying, failed, 1},
+		"it stays failed":       {failed, failed, 0},
+		"it passes late":        {failed, canary.Trials{of("a", "db", 1, v1alpha1.TrialPassed)}, 1},
+		"the next change fails": {failed, append(canary.Trials{of("a", "db", 2, v1alpha1.TrialFailed)}, failed...), 1},
+	} {
+		if got := trial.NewResults(tc.before, tc.after); len(got) != tc.want {
+			t.Errorf("%s: got %v, want %d results", name, got, tc.want)
+		}
+	}
+}
