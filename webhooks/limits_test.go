@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,16 +50,21 @@ func guardWithManyPolicies(t *testing.T, policies, values int) *guard {
 
 func TestTheGuardParsesNothingThatANamespaceStores(t *testing.T) {
 	request := update(t, deploymentWithStamp(nil), deploymentWithStamp(new(noon.Format(time.RFC3339))))
+	// Other goroutines only add to a count, and so does the race detector, which empties pools at random. So the lowest count is the true one.
 	allocations := func(g *guard) float64 {
-		return testing.AllocsPerRun(3, func() {
-			if response := g.Handle(t.Context(), request); response.Allowed {
-				t.Errorf("the restart is allowed: %+v", response)
-			}
-		})
+		counts := make([]float64, 10)
+		for i := range counts {
+			counts[i] = testing.AllocsPerRun(1, func() {
+				if response := g.Handle(t.Context(), request); response.Allowed {
+					t.Errorf("the restart is allowed: %+v", response)
+				}
+			})
+		}
+		return slices.Min(counts)
 	}
 	least := allocations(guardWithManyPolicies(t, 1, 1))
 	for name, g := range map[string]*guard{"oversized policies": guardWithManyPolicies(t, 4, 100000), "very many policies": guardWithManyPolicies(t, 5000, 1)} {
-		if got := allocations(g); got > least+100 { // Slices that grow need a few.
+		if got := allocations(g); got > 2*least { // Parsing needs thousands.
 			t.Errorf("%s: %v allocations, and %v for one small policy", name, got, least)
 		}
 	}
