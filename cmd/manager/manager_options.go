@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/tls"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -92,6 +93,7 @@ func cacheOptions(o options, sources *source.Cache) cache.Options {
 func metricsOptions(o options) metricsserver.Options {
 	served := metricsserver.Options{
 		BindAddress: o.metricsAddress, SecureServing: true, HandlerOpts: []func(*promhttp.HandlerOpts){continueOnError},
+		TLSOpts: []func(*tls.Config){telemetry.UseSelfSignedCertificate},
 	}
 	if o.metricsAuth {
 		served.FilterProvider = telemetry.MetricsAuthFilter

@@ -1,4 +1,4 @@
-// Package selfsigned holds the rules for the certificate that the manager makes for its webhooks.
+// Package selfsigned holds the rules for the certificates that the manager makes for its webhooks and its metrics.
 //
 // The certificate signs only itself, and the API server trusts it directly. So there is no CA key to protect, and a renewal takes the
 // same steps as the recovery from a lost Secret.
@@ -31,7 +31,7 @@ func Issue(host string, now time.Time, random io.Reader) (certificate, key []byt
 		return nil, nil, fmt.Errorf("generate a key: %w", err)
 	}
 	template := &x509.Certificate{
-		Subject:   pkix.Name{CommonName: "KICK webhooks"},
+		Subject:   pkix.Name{CommonName: "KICK"},
 		DNSNames:  []string{host},
 		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(lifetime),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
