@@ -46,12 +46,12 @@ imagePullSecrets: []
 # leaderElection.enabled. Flag: --replicas.
 replicas: 2
 
-# Requests and limits of the manager. GOMEMLIMIT is set to nine tenths of limits.memory. There is no CPU
-# limit: throttling would delay the webhooks' responses.
+# Requests and limits of the manager. The manager collects garbage sooner as it nears limits.memory. There is
+# no CPU limit: throttling would delay the webhooks' responses.
 resources:
   requests:
     cpu: 50m
-    memory: 64Mi
+    memory: 96Mi
   limits:
     memory: 512Mi
 
@@ -368,7 +368,7 @@ health:
 extraArgs: []
 
 # Additional environment variables of the manager, as in a container's env. They replace those that the chart
-# sets, such as GOMEMLIMIT.
+# sets. GOGC and GOMEMLIMIT take precedence over the manager's own choice.
 extraEnv: []
 
 # Additional volumes of the Pods, such as a ConfigMap with the CA of your own receivers.

@@ -41,7 +41,12 @@ func run(o options) error {
 		fmt.Println(version)
 		return nil
 	}
-	process.TuneGC(o.pprofAddress != "" && o.pprofAddress != "0")
+	if err := process.LimitMemory(); err != nil {
+		return err
+	}
+	if o.pprofAddress == "" || o.pprofAddress == "0" {
+		process.StopMemoryProfiling()
+	}
 	ctx := ctrl.SetupSignalHandler()
 	telemetry.SetLogger(telemetry.NewLogger(ctx, o.logging, o.namespace))
 	probes, err := readiness.ServeProbes(o.probeAddress)

@@ -679,8 +679,11 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: spec.serviceAccountName
-        - name: GOMEMLIMIT
-          value: "483183820"
+        - name: CONTAINER_MEMORY_LIMIT
+          valueFrom:
+            resourceFieldRef:
+              divisor: "1"
+              resource: limits.memory
         ports:
         - name: webhook
           containerPort: 9443
@@ -714,7 +717,7 @@ spec:
             memory: 512Mi
           requests:
             cpu: 50m
-            memory: 64Mi
+            memory: 96Mi
         securityContext:
           allowPrivilegeEscalation: false
           capabilities:

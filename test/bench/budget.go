@@ -15,7 +15,7 @@ const (
 
 // The targets of a comparison on shape S, with the defaults.
 const (
-	// toleratedRatio is how much more memory and time this build may take than the other.
+	// toleratedRatio is how much more time this build may take than the other.
 	toleratedRatio    = 1.1
 	requestsPerSingle = 13
 	requestsPerBurst  = 15
@@ -23,8 +23,8 @@ const (
 
 // The targets for a cluster that grows, with the defaults.
 const (
-	peakMebibytesOfS    = 100
-	peakMebibytesOfTenS = 320
+	peakMebibytesOfS    = 115
+	peakMebibytesOfTenS = 409 // Four fifths of the chart's memory limit.
 	// toleratedGrowth is how much more a workload or a restart may cost than on shape S.
 	toleratedGrowth = 1.25
 	// duringStartSeconds is the time from a change during a start until the restart. It includes the quiet period.

@@ -24,7 +24,7 @@ var comparedMetrics = []metric{
 	{name: "requests per restart, single changes", most: requestsPerSingle, of: requestsOf("defaults/change")},
 	{name: "requests per restart, many consumers", most: requestsPerBurst, of: requestsOf("defaults/fan-out")},
 	{name: "requests per restart, many sources", most: requestsPerBurst, of: requestsOf("defaults/burst")},
-	{name: "peak memory", unit: "MiB", ratio: toleratedRatio, of: func(r *Report) float64 {
+	{name: "peak memory", unit: "MiB", most: peakMebibytesOfS, of: func(r *Report) float64 {
 		return mebibytes(r.Usage["defaults"].PeakRSS)
 	}},
 	{name: "time of adoption", unit: "s", of: func(r *Report) float64 { return r.Adoption.Seconds() }},

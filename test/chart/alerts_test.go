@@ -41,7 +41,7 @@ func alerts(t *testing.T, values string) map[string]rulefmt.Rule {
 func TestAlertsUseExistingMetrics(t *testing.T) {
 	metrics := exported(t)
 	// Every Go program serves the first two, and kube-state-metrics the others.
-	metrics["process_resident_memory_bytes"] = nil
+	metrics["go_gc_heap_live_bytes"] = nil
 	metrics["go_gc_gomemlimit_bytes"] = nil
 	metrics["kube_pod_container_status_restarts_total"] = []string{"pod", "container"}
 	metrics["kube_pod_container_status_last_terminated_reason"] = []string{"pod", "container", "reason"}
@@ -101,7 +101,7 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		bad:  `kick_namespace_oldest_unprocessed_seconds{pod="a",workload_namespace="shop"} _x55 30+60x5`,
 		good: `kick_namespace_oldest_unprocessed_seconds{pod="a",workload_namespace="shop"} 40x60`,
 	},
-	"KickMemoryNearLimit":                     {bad: memoryUse("kick", 901), good: memoryUse("kick", 900)},
+	"KickMemoryNearLimit":                     {bad: memoryUse("kick", 701), good: memoryUse("kick", 699)},
 	"KickMemoryNearLimit, of another program": {bad: memoryUse("kick", 999), good: memoryUse("other", 999)},
 	"KickOutOfMemory": {
 		bad:  lastTermination("kick-7d4b-x", "OOMKilled", "0x50 1x10"),
@@ -146,11 +146,12 @@ var alertCases = map[string]struct{ values, bad, good string }{
 	},
 }
 
-// memoryUse is the series of a program with a GOMEMLIMIT of 1000 bytes. The job of KICK is kick.
-func memoryUse(job string, bytes int) string {
+// memoryUse is the series of a program whose garbage fills a GOMEMLIMIT of 1000 bytes. The job of KICK is kick.
+func memoryUse(job string, liveBytes int) string {
 	return fmt.Sprintf(`kick_build_info{job="kick",instance="a",version="1"} 1x60
 		go_gc_gomemlimit_bytes{job=%[1]q,instance="a"} 1000x60
-		process_resident_memory_bytes{job=%[1]q,instance="a"} %[2]dx60`, job, bytes)
+		process_resident_memory_bytes{job=%[1]q,instance="a"} 1100x60
+		go_gc_heap_live_bytes{job=%[1]q,instance="a"} %[2]dx60`, job, liveBytes)
 }
 
 // lastTermination is what kube-state-metrics shows of a container that has restarted.

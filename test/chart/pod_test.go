@@ -166,7 +166,7 @@ podAnnotations: {kubectl.kubernetes.io/default-container: other, a: b}
 	if last := manager.Args[len(manager.Args)-1]; last != "--zap-encoder=console" {
 		t.Errorf("the last argument is %q", last)
 	}
-	if environment(d, "GODEBUG") != "x509=1" || environment(d, "GOMEMLIMIT") == "" {
+	if environment(d, "GODEBUG") != "x509=1" || len(manager.Env) < 2 {
 		t.Errorf("the environment is %+v", manager.Env)
 	}
 	if v := d.Spec.Template.Spec.Volumes; len(v) != 2 || v[0].Secret == nil || v[1].ConfigMap == nil || v[1].ConfigMap.Name != "ca" {
@@ -202,7 +202,8 @@ func TestExtraVariablesReplaceTheDefaults(t *testing.T) {
 	for _, e := range d.Spec.Template.Spec.Containers[0].Env {
 		names[e.Name]++
 	}
-	if want := map[string]int{"POD_NAMESPACE": 1, "SERVICE_ACCOUNT_NAME": 1, "GOMEMLIMIT": 1, "POD_NAME": 1}; !maps.Equal(names, want) {
+	want := map[string]int{"POD_NAMESPACE": 1, "SERVICE_ACCOUNT_NAME": 1, "GOMEMLIMIT": 1, "POD_NAME": 1, "CONTAINER_MEMORY_LIMIT": 1}
+	if !maps.Equal(names, want) {
 		t.Errorf("the variables are %v, want %v", names, want)
 	}
 	if got := environment(d, "GOMEMLIMIT"); got != "100MiB" {
@@ -234,15 +235,16 @@ func TestThePortsOfThePodFollowTheFlags(t *testing.T) {
 	}
 }
 
-func TestTheRuntimeKnowsTheMemoryLimit(t *testing.T) {
-	for limit, want := range map[string]string{
-		`256Mi`: "241591910", `1Gi`: "966367641", `0.5G`: "450000000", `300000000`: "270000000", `null`: "",
-	} {
-		t.Run(limit, func(t *testing.T) {
-			if got := environment(deployment(t, `resources: {limits: {memory: `+limit+`}}`), "GOMEMLIMIT"); got != want {
-				t.Errorf("GOMEMLIMIT is %q, want %q", got, want)
-			}
-		})
+func TestTheManagerLearnsTheMemoryLimitOfItsContainer(t *testing.T) {
+	d := deployment(t, "")
+	variables := d.Spec.Template.Spec.Containers[0].Env
+	if !slices.ContainsFunc(variables, func(e corev1.EnvVar) bool {
+		return e.Name == "CONTAINER_MEMORY_LIMIT" && e.ValueFrom.ResourceFieldRef.Resource == "limits.memory"
+	}) {
+		t.Errorf("the environment is %+v", variables)
+	}
+	if got := environment(d, "GOMEMLIMIT"); got != "" {
+		t.Errorf("GOMEMLIMIT is %q, which overrides the container's limit", got)
 	}
 }
 

@@ -42,12 +42,12 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: Workloads are not restarted meanwhile, or restarts are not checked. kubectl kick doctor shows the error.
     runbook_url: {{ $runbook }}kickcannotprocesschanges
 - alert: KickMemoryNearLimit
-  expr: process_resident_memory_bytes > 0.9 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
+  expr: go_gc_heap_live_bytes > 0.7 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
   for: 5m
   labels:
     severity: warning
   annotations:
-    summary: "A replica of KICK uses {{ `{{ $value | humanize1024 }}` }}B, which is close to its memory limit."
+    summary: "A replica of KICK holds {{ `{{ $value | humanize1024 }}` }}B of data, which leaves little room under its memory limit."
     description: Double the chart value resources.limits.memory.
     runbook_url: {{ $runbook }}kickmemorynearlimit
 {{- $pods := printf "namespace=%q, pod=~\"%s-.*\", container=\"manager\"" (include "kick.namespace" .) (include "kick.fullname" . | trunc 57) }}

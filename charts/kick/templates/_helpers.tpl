@@ -257,22 +257,6 @@ A list of the pull secrets. Parent charts write theirs as names or as {name: …
 {{- end -}}
 
 {{/*
-Nine tenths of the memory limit in bytes, empty without a limit. The downward API could only give
-the whole limit, which the runtime would reach at the moment the kernel kills the process.
-*/}}
-{{- define "kick.goMemLimit" -}}
-{{- $limit := dig "limits" "memory" "" (default dict .Values.resources) | toString -}}
-{{- if $limit -}}
-{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 -}}
-{{- $unit := regexFind "[A-Za-z]*$" $limit -}}
-{{- if not (hasKey $units $unit) -}}
-{{- fail (printf "resources.limits.memory: %q must be in bytes or have one of the units k, M, G, Ki, Mi, Gi: write a value such as 512Mi." $limit) -}}
-{{- end -}}
-{{- mulf (trimSuffix $unit $limit | float64) (get $units $unit) 0.9 | int64 -}}
-{{- end -}}
-{{- end -}}
-
-{{/*
 The chart's own variables, except those that extraEnv sets. Server-side apply refuses duplicate names.
 */}}
 {{- define "kick.ownEnv" -}}
@@ -290,16 +274,21 @@ The chart's own variables, except those that extraEnv sets. Server-side apply re
     fieldRef:
       fieldPath: metadata.name
 {{- end }}
-{{- with include "kick.goMemLimit" . }}
-- name: GOMEMLIMIT
-  value: {{ . | quote }}
-{{- end }}
+- name: CONTAINER_MEMORY_LIMIT
+  valueFrom:
+    resourceFieldRef:
+      resource: limits.memory
+      divisor: "1"
 {{- end -}}
 
 {{/*
 Refuses conflicting values before anything is installed.
 */}}
 {{- define "kick.validate" -}}
+{{- $memory := dig "limits" "memory" "" (default dict .Values.resources) | toString -}}
+{{- if hasSuffix "m" $memory -}}
+{{- fail (printf "resources.limits.memory: %q is in thousandths of a byte: write a value such as 512Mi." $memory) -}}
+{{- end -}}
 {{- if and (gt (int .Values.replicas) 1) (not .Values.leaderElection.enabled) -}}
 {{- fail (printf "replicas: %d needs leaderElection.enabled: true, because two managers without a leader would restart workloads twice." (int .Values.replicas)) -}}
 {{- end -}}
