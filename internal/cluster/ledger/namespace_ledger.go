@@ -73,6 +73,24 @@ func (l *namespaceLedger) keys() []source.Key {
 	return keys
 }
 
+func (l *namespaceLedger) emptyShards() (names []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, shard := range l.shards {
+		if len(shard.records) == 0 {
+			names = append(names, shard.name)
+		}
+	}
+	return names
+}
+
+// unused reports whether the ledger has no record, no object and no write under way.
+func (l *namespaceLedger) unused() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !l.writing && !slices.ContainsFunc(l.shards, (*shard).exists)
+}
+
 // updateInMemory changes a record in memory. It reports false if another replica has replaced the record.
 func (l *namespaceLedger) updateInMemory(source sourceref.Source, before, record sourcerecord.Record) bool {
 	l.mu.Lock()
@@ -95,21 +113,13 @@ func (l *namespaceLedger) recordEquals(source sourceref.Source, before *sourcere
 	return reflect.DeepEqual(shard.records[source], *before)
 }
 
-// commit joins the next batch and waits until it is written.
-func (l *namespaceLedger) commit(ctx context.Context, changes map[sourceref.Source]change) error {
+// submit adds changes to the next batch, and returns that batch.
+func (l *namespaceLedger) submit(changes map[sourceref.Source]change) *batch {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	b := l.nextBatch()
 	maps.Copy(b.changes, changes)
-	l.mu.Unlock()
-	if err := l.waitFor(ctx, b); err != nil {
-		return err
-	}
-	for source := range changes {
-		if b.outdated[source] {
-			return fmt.Errorf("change the record of %s/%s: %w", l.namespace, source, errRecordChanged)
-		}
-	}
-	return nil
+	return b
 }
 
 // flush writes the dirty shards.
@@ -147,6 +157,7 @@ func (l *namespaceLedger) waitFor(ctx context.Context, b *batch) error {
 
 // writeBatches writes batches until none is left. It uses no caller's context, because other callers may wait for the same write.
 func (l *namespaceLedger) writeBatches() {
+	defer l.store.forgetIfUnused(l.namespace)
 	for {
 		l.mu.Lock()
 		b := l.next

@@ -15,23 +15,39 @@ func Metadata() *metav1.PartialObjectMetadata {
 	return &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickLedger"}}
 }
 
-// Restore writes a ledger object again after its deletion. It does nothing for an object without records, which KICK has deleted itself.
+// Restore makes a ledger object match the memory: it writes a deleted object again, and deletes an empty one.
 func (s *Store) Restore(ctx context.Context, name string) error {
 	namespace, _, _ := strings.Cut(name, ".")
-	if trials := s.Trials(namespace); name == namespace+trialsSuffix && len(trials) > 0 {
+	if name == namespace+trialsSuffix {
 		s.UpdateTrialsInMemory(namespace, slices.Clone)
 		return s.UpdateTrials(ctx, namespace, slices.Clone)
 	}
-	nsLedger := s.ledgerFor(namespace, false)
+	nsLedger := s.ledgerFor(namespace)
 	if nsLedger == nil {
 		return nil
 	}
 	nsLedger.mu.Lock()
 	for _, shard := range nsLedger.shards {
-		if shard.name == name && len(shard.records) > 0 {
+		if shard.name == name {
 			shard.updates++
 		}
 	}
 	nsLedger.mu.Unlock()
 	return nsLedger.flush(ctx)
+}
+
+// EmptyLedgers names the ledger objects that hold nothing. Older releases have left them behind.
+func (s *Store) EmptyLedgers() (names []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for namespace, stored := range s.trials {
+		if len(stored.trials) == 0 {
+			names = append(names, namespace+trialsSuffix)
+		}
+	}
+	for _, nsLedger := range s.ledgers {
+		names = append(names, nsLedger.emptyShards()...)
+	}
+	slices.Sort(names)
+	return names
 }

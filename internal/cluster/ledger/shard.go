@@ -51,6 +51,9 @@ func totalSize(records map[sourceref.Source]sourcerecord.Record) int {
 // dirty reports whether an update exists only in memory.
 func (s *shard) dirty() bool { return s.updates != s.storedUpdates }
 
+// exists reports whether the shard has a record or an object.
+func (s *shard) exists() bool { return len(s.records) > 0 || s.resourceVersion != "" }
+
 // load takes over an object read from the API server. It skips unreadable records, so their sources get a new first read.
 func (s *shard) load(ctx context.Context, object *v1alpha1.KickLedger) {
 	s.resourceVersion = object.ResourceVersion
@@ -104,10 +107,15 @@ func (s *Store) save(
 	})
 }
 
-// write stores a ledger object and returns its new version. It deletes an empty ledger, and creates a deleted one again.
+// write stores a ledger object and returns its new version. It creates a deleted ledger again. An empty ledger is deleted, unless
+// another replica has written it since, and is never created.
 func (s *Store) write(ctx context.Context, object *v1alpha1.KickLedger) (string, error) {
+	empty := len(object.Records)+len(object.Trials) == 0
+	if empty && object.ResourceVersion == "" {
+		return "", nil
+	}
 	s.OnWrite()
-	if len(object.Records)+len(object.Trials) == 0 && object.ResourceVersion != "" {
+	if empty {
 		precondition := client.Preconditions{ResourceVersion: &object.ResourceVersion}
 		return "", client.IgnoreNotFound(s.writer.Delete(ctx, object, precondition))
 	}

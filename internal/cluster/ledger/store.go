@@ -120,7 +120,7 @@ func (s *Store) Key() fingerprint.Key {
 
 // Get returns the record of a source, nil if there is none. The record is durable, except for changes by UpdateInMemory.
 func (s *Store) Get(key source.Key) *sourcerecord.Record {
-	nsLedger := s.ledgerFor(key.Namespace, false)
+	nsLedger := s.ledgerFor(key.Namespace)
 	if nsLedger == nil {
 		return nil
 	}
@@ -130,7 +130,7 @@ func (s *Store) Get(key source.Key) *sourcerecord.Record {
 // Put stores a record and waits until it is durable. Records of one namespace that arrive during a write share the next
 // write. Put fails if the current record is not before (nil for none); the caller then has to observe the source again.
 func (s *Store) Put(ctx context.Context, key source.Key, before *sourcerecord.Record, record sourcerecord.Record) error {
-	return s.ledgerFor(key.Namespace, true).commit(ctx, map[sourceref.Source]change{key.Source: {before: before, after: &record}})
+	return s.commit(ctx, key.Namespace, map[sourceref.Source]change{key.Source: {before: before, after: &record}})
 }
 
 // PutAll stores the first records of several sources of one namespace, and waits until they are durable. If a source already
@@ -140,7 +140,7 @@ func (s *Store) PutAll(ctx context.Context, namespace string, records map[source
 	for source, record := range records {
 		changes[source] = change{after: &record}
 	}
-	return s.ledgerFor(namespace, true).commit(ctx, changes)
+	return s.commit(ctx, namespace, changes)
 }
 
 // Delete removes the record and the trials of a source, and returns when that is durable.
@@ -155,13 +155,33 @@ func (s *Store) Delete(ctx context.Context, key source.Key) error {
 	if err != nil {
 		return err
 	}
-	return s.ledgerFor(key.Namespace, true).commit(ctx, map[sourceref.Source]change{key.Source: {before: current}})
+	return s.commit(ctx, key.Namespace, map[sourceref.Source]change{key.Source: {before: current}})
+}
+
+// commit adds changes to the next write of a namespace, and waits for that write.
+func (s *Store) commit(ctx context.Context, namespace string, changes map[sourceref.Source]change) error {
+	s.mu.Lock()
+	if s.ledgers[namespace] == nil {
+		s.ledgers[namespace] = &namespaceLedger{store: s, namespace: namespace}
+	}
+	nsLedger := s.ledgers[namespace]
+	b := nsLedger.submit(changes) // Under the lock, or forgetIfUnused could drop the ledger first.
+	s.mu.Unlock()
+	if err := nsLedger.waitFor(ctx, b); err != nil {
+		return err
+	}
+	for source := range changes {
+		if b.outdated[source] {
+			return fmt.Errorf("change the record of %s/%s: %w", namespace, source, errRecordChanged)
+		}
+	}
+	return nil
 }
 
 // UpdateInMemory changes a record in memory, and a later write makes it durable. Use it only for facts that may be lost, such as a
 // seen version or a delivered change. If the current record is not before, the update is dropped and the source is observed again.
 func (s *Store) UpdateInMemory(key source.Key, before, record sourcerecord.Record) {
-	if !s.ledgerFor(key.Namespace, true).updateInMemory(key.Source, before, record) {
+	if nsLedger := s.ledgerFor(key.Namespace); nsLedger == nil || !nsLedger.updateInMemory(key.Source, before, record) {
 		s.OnConflict(key)
 	}
 }
@@ -175,6 +195,24 @@ func (s *Store) Keys() []source.Key {
 		keys = append(keys, nsLedger.keys()...)
 	}
 	return keys
+}
+
+// KeysIn lists the sources on record in one namespace.
+func (s *Store) KeysIn(namespace string) []source.Key {
+	if nsLedger := s.ledgerFor(namespace); nsLedger != nil {
+		return nsLedger.keys()
+	}
+	return nil
+}
+
+// Namespaces lists, in order, the namespaces that may have records or trials.
+func (s *Store) Namespaces() []string {
+	namespaces := s.TrialNamespaces()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	namespaces = slices.AppendSeq(namespaces, maps.Keys(s.ledgers))
+	slices.Sort(namespaces)
+	return slices.Compact(namespaces)
 }
 
 // Size is the number of sources on record, zero before Load.
@@ -195,12 +233,18 @@ func (s *Store) Flush(ctx context.Context) error {
 	return errors.Join(append(errs, ctx.Err())...)
 }
 
-// ledgerFor returns the ledger of a namespace. A missing ledger is created if create is true, and nil otherwise.
-func (s *Store) ledgerFor(namespace string, create bool) *namespaceLedger {
+// ledgerFor returns the ledger of a namespace, nil for none.
+func (s *Store) ledgerFor(namespace string) *namespaceLedger {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ledgers[namespace] == nil && create {
-		s.ledgers[namespace] = &namespaceLedger{store: s, namespace: namespace}
-	}
 	return s.ledgers[namespace]
+}
+
+// forgetIfUnused frees the memory of a namespace whose last record is gone.
+func (s *Store) forgetIfUnused(namespace string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if nsLedger := s.ledgers[namespace]; nsLedger != nil && nsLedger.unused() {
+		delete(s.ledgers, namespace)
+	}
 }

@@ -22,7 +22,7 @@ const trialsSuffix = ".canaries"
 type storedTrials struct {
 	trials  canary.Trials
 	version string
-	// dirty is true if the API server lacks some of the trials.
+	// dirty is true if the API server may have other trials.
 	dirty bool
 }
 
@@ -58,14 +58,16 @@ func (s *Store) setTrials(namespace string, stored storedTrials) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.trials[namespace] = stored
+	if len(stored.trials) == 0 && stored.version == "" {
+		delete(s.trials, namespace)
+	}
 }
 
 // UpdateTrialsInMemory changes the trials of a namespace. The next UpdateTrials makes them durable.
 func (s *Store) UpdateTrialsInMemory(namespace string, edit func(canary.Trials) canary.Trials) {
 	defer s.trialLocks.Lock(namespace)()
 	stored := s.storedTrials(namespace)
-	trials := edit(stored.trials)
-	s.setTrials(namespace, storedTrials{trials, stored.version, len(trials) > 0})
+	s.setTrials(namespace, storedTrials{trials: edit(stored.trials), version: stored.version, dirty: true})
 }
 
 // UpdateTrials changes the trials of a namespace, and waits until they are durable. After a conflict it takes over what the other writer
