@@ -224,6 +224,7 @@ func New(cluster Cluster, options Options) *Controllers {
 		Now: options.Clock.AfterLastResponse, Local: cluster.Clock, Workers: options.Workers,
 	})
 	c.restarts.PrioritizeSources = changeController.Prioritize
+	c.restarts.OnWorkloadGone = changeController.EnqueueCleanup
 	c.policies = &policies.Controller{
 		Client: cluster.Client, Resolver: resolver, Tools: cluster.Owners, Events: recorder, Now: now,
 		Unfinished: queue.NewUnfinished[types.NamespacedName](now),

@@ -73,9 +73,15 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 	if err := c.Ledger.Load(ctx); err != nil {
 		return ctrl.Result{}, err
 	}
-	c.started.Do(func() { c.enqueueRecorded(ctx) })
+	c.started.Do(func() {
+		c.enqueueRecorded(ctx)
+		c.enqueueLeftovers()
+	})
 	if key.Kind == ledgerKind {
 		return ctrl.Result{}, c.Ledger.Restore(ctx, key.Name)
+	}
+	if key.Kind == namespaceKind {
+		return ctrl.Result{}, c.cleanUp(ctx, key.Namespace)
 	}
 	metadata, err := c.Resolver.Sources.Metadata(ctx, key)
 	switch {

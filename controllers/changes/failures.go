@@ -53,7 +53,7 @@ func (c *Controller) Failures(ctx context.Context) (failures []health.Failure) {
 
 // consumersOf returns the managed consumers of a source, as far as the caches show them.
 func (c *Controller) consumersOf(ctx context.Context, key source.Key) []facts.Consumer {
-	if key.Kind == ledgerKind {
+	if !source.IsKind(key.Kind) {
 		return nil
 	}
 	metadata, _ := c.Resolver.Sources.Metadata(ctx, key)

@@ -8,14 +8,17 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// unusedRecheckInterval applies while only old Pods or a failed canary keep the record of a deleted source.
-const unusedRecheckInterval = time.Hour
+// How often KICK checks the record of a deleted source that only old Pods keep, or only the followers of a failed canary. The first check
+// lists Pods, and the second reads caches.
+const (
+	oldPodsRecheckInterval   = time.Hour
+	followersRecheckInterval = 10 * time.Second
+)
 
 // deleteRecordIfUnused keeps the record of a deleted source while any workload or one of its Pods refers to it. The source may be
 // recreated, and so may a deleted policy.
@@ -23,38 +26,20 @@ func (c *Controller) deleteRecordIfUnused(ctx context.Context, key source.Key) (
 	if used, err := c.usedByWorkload(ctx, key); err != nil || used {
 		return ctrl.Result{}, err
 	}
+	switch blocks, err := c.blocksFollowers(ctx, key); {
+	case err != nil:
+		return ctrl.Result{}, err
+	case blocks:
+		return ctrl.Result{RequeueAfter: followersRecheckInterval}, nil
+	}
 	switch used, err := c.usedByOldPod(ctx, key); {
 	case err != nil:
 		return ctrl.Result{}, err
-	case used, c.blocksCopies(key):
-		return ctrl.Result{RequeueAfter: unusedRecheckInterval}, nil
+	case used:
+		return ctrl.Result{RequeueAfter: oldPodsRecheckInterval}, nil
 	default:
 		return ctrl.Result{}, c.Ledger.Delete(ctx, key)
 	}
-}
-
-// blocksCopies reports whether a canary has failed with the source, and another namespace still has one of its versions, or
-// relies on that canary and may get the bad version later.
-func (c *Controller) blocksCopies(key source.Key) bool {
-	record := c.Ledger.Get(key)
-	troubled := c.Ledger.Trials(key.Namespace).Of(key.Source).Where(func(trial v1alpha1.Trial) bool { return trial.Troubled })
-	if record == nil || len(troubled) == 0 {
-		return false
-	}
-	recovered := !slices.ContainsFunc(troubled, func(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed })
-	shared := slices.ContainsFunc(troubled, func(trial v1alpha1.Trial) bool { return len(trial.SharedBy) > 0 })
-	return slices.ContainsFunc(c.Ledger.Keys(), func(other source.Key) bool {
-		copied := c.Ledger.Get(other)
-		if other == key || other.Source != key.Source || copied == nil {
-			return false
-		}
-		period, had := record.LastPeriodWith(copied.Fingerprint)
-		if recovered { // It may have recovered only with a correction that the other namespace lacks.
-			return had && troubled.FailedDuring(period)
-		}
-		mayFollow := shared && copied.ChangedAt.Before(record.ChangedAt)
-		return mayFollow || had || slices.Equal(record.Fingerprint, copied.Fingerprint)
-	})
 }
 
 // usedByWorkload reports whether the Pod template or an annotation of a workload names a source.

@@ -35,7 +35,7 @@ func (c *Controller) Loop() queue.Loop[source.Key] {
 	}
 }
 
-// ledgerKind is the kind in the key of a KickLedger that was deleted.
+// ledgerKind is the kind in the key of a KickLedger that was deleted, or is empty.
 const ledgerKind v1alpha1.SourceKind = "KickLedger"
 
 // watchLedgers queues a deleted ledger. Only the leader's memory has its records then, and the next leader would have to do without.

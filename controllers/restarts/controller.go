@@ -60,6 +60,8 @@ type Config struct {
 	CheckPolicyWatches func(namespace string) error
 	// PrioritizeSources raises the priority of sources that are queued for a background check.
 	PrioritizeSources func(...source.Key)
+	// OnWorkloadGone receives the namespace of a deleted workload, when no reconcile of that workload can store a trial any more.
+	OnWorkloadGone func(namespace string)
 	// MaxConcurrent is how many workloads of the cluster may restart at the same time, zero for any number.
 	MaxConcurrent int
 	Workers       int
@@ -121,6 +123,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	if target == nil {
 		defer c.state.forget(key)
 		c.limiter.release(key)
+		c.OnWorkloadGone(key.Namespace)
 		return ctrl.Result{}, c.removeOrphan(ctx, key)
 	}
 	if target.Object().GetDeletionTimestamp() != nil {

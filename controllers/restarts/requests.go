@@ -19,7 +19,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/intern"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // Ensure creates the request of a workload. If the request exists, Ensure enqueues the workload. That needs no write: the ledger holds the
@@ -68,6 +70,13 @@ func (c *Controller) AllHaveRequests(ctx context.Context, consumers []facts.Cons
 		kickRequest, _ := c.latestRequest(ctx, consumer.Workload.Key)
 		return !consumer.Workload.IsTargetOf(kickRequest)
 	})
+}
+
+// HasRestartedFor reports whether the request of a workload shows a successful restart that covers some changes.
+func (c *Controller) HasRestartedFor(ctx context.Context, target *workload.Workload, changes freshness.Changes) bool {
+	kickRequest, _ := c.latestRequest(ctx, target.Key)
+	succeeded := target.IsTargetOf(kickRequest) && kickRequest.Status.Phase == v1alpha1.PhaseSucceeded
+	return succeeded && len(requeststatus.Uncovered(&kickRequest.Status, changes)) == 0
 }
 
 func newRequest(target *workload.Workload) *v1alpha1.KickRequest {

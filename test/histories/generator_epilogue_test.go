@@ -88,8 +88,10 @@ func (g *generator) failCanaryAndProceed(t *rapid.T) {
 	}
 	canary.followAdvice()
 	c.advance(20 * time.Minute)
-	others := slices.DeleteFunc(c.sortedWorkloads(), func(w *workload) bool { return w == canary })
 	reactions := []func(){func() { c.deleteWorkload(canary) }}
+	if len(g.namespaces) > 1 {
+		reactions = append(reactions, func() { c.deleteNamespace(canary.key.namespace()) })
+	}
 	if !c.hasPDB { // A Pod that is down would exhaust the budget, which proceed does not bypass.
 		reactions = append(reactions, func() {}, canary.scaleToZero, canary.deleteRequest)
 	}
@@ -99,6 +101,7 @@ func (g *generator) failCanaryAndProceed(t *rapid.T) {
 		g.startManager(t)()
 	}
 	c.advance(time.Minute)
+	others := slices.DeleteFunc(c.sortedWorkloads(), func(w *workload) bool { return w == canary })
 	followers := slices.DeleteFunc(slices.Clone(others), func(w *workload) bool {
 		r := c.objects.request(w.key)
 		return r == nil || r.Status.Gate == nil
@@ -113,4 +116,22 @@ func (g *generator) failCanaryAndProceed(t *rapid.T) {
 		proceed.Others = append(proceed.Others, g.trace.stateOf(w))
 	}
 	g.trace.Proceeds = append(g.trace.Proceeds, proceed)
+}
+
+// deleteAllNamespaces checks that no ledger outlives the namespaces, with or without a leader during their deletion.
+func (g *generator) deleteAllNamespaces(t *rapid.T) {
+	c := g.c
+	withoutLeader := rapid.Bool().Draw(t, "no leader at the deletion")
+	if withoutLeader {
+		c.managers[0].stop()
+	}
+	for _, in := range g.namespaces {
+		c.deleteNamespace(in)
+		c.advance(millis(t, "between deletions", 1, 20000))
+	}
+	if withoutLeader {
+		g.startManager(t)()
+	}
+	c.advance(5 * time.Minute)
+	c.expectLedgers()
 }

@@ -62,3 +62,23 @@ func sourceKey(name sourceref.Source) sources.Key {
 	local, in := split(name.Name)
 	return sources.Key{Namespace: in, Source: sourceref.Source{Kind: name.Kind, Name: local}}
 }
+
+// deleteNamespace deletes a namespace with its workloads, sources and policies.
+func (c *cluster) deleteNamespace(in string) {
+	for _, w := range c.sortedWorkloads() {
+		if w.key.namespace() == in {
+			c.deleteWorkload(w)
+		}
+	}
+	for _, name := range c.sortedSources() {
+		if namespaceOf(name.Name) == in && c.sources[name] != nil {
+			c.remove(name)
+		}
+	}
+	for _, p := range c.objects.all("KickPolicy") {
+		if p.GetNamespace() == in {
+			c.deletePolicy(p.GetName())
+		}
+	}
+	c.deleteObject(address{"Namespace", in})
+}

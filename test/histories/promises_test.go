@@ -42,6 +42,7 @@ func checkPromises(t *testing.T, hostile bool) {
 			promise, _, _ := strings.Cut(broken, ":")
 			excused[promise]++
 		}
+		g.deleteAllNamespaces(t)
 	})
 	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)

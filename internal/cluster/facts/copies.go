@@ -70,11 +70,7 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 		return workload.ErrWorkloadChanged // The cache does not show the namespace yet, or the source was just deleted.
 	}
 	stored, err := g.Resolver.ListPolicies(ctx, g.Facts.Namespace)
-	var policies []string
-	for _, p := range stored {
-		policies = append(policies, Parsed(p).Name)
-	}
-	copies.Former = g.formerCopies(copies.Policy, policies, name, namespaces.Items)
+	copies.Former = g.formerCopies(copies.Policy, PolicyNames(stored), name, namespaces.Items)
 	return err
 }
 

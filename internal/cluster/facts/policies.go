@@ -94,6 +94,14 @@ func (r *Resolver) ListPolicies(ctx context.Context, namespace string) (stored [
 	return stored, nil
 }
 
+// PolicyNames returns the names by which trials refer to some policies.
+func PolicyNames(stored []v1alpha1.Policy) (names []string) {
+	for _, object := range stored {
+		names = append(names, Parsed(object).Name)
+	}
+	return names
+}
+
 // NamespacesOf lists the namespaces of a policy in order: the one that a KickPolicy is in, or those that a ClusterKickPolicy selects.
 func (r *Resolver) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (names []string, err error) {
 	parsed, _ := policy.Parse(object)

@@ -87,9 +87,18 @@ func (t Trials) SharedBy(policy string, existing []string, namespaceExists bool)
 		if len(trial.SharedBy) == 0 {
 			return !trial.Local && !namespaceExists
 		}
-		orphaned := !slices.ContainsFunc(trial.SharedBy, func(name string) bool { return slices.Contains(existing, name) })
-		return slices.Contains(trial.SharedBy, policy) || orphaned
+		return slices.Contains(trial.SharedBy, policy) || isOrphaned(trial, existing)
 	})
+}
+
+// Orphaned returns the trials on which other namespaces have relied, under policies that are all gone.
+func (t Trials) Orphaned(existing []string) Trials {
+	return t.Where(func(trial v1alpha1.Trial) bool { return isOrphaned(trial, existing) })
+}
+
+func isOrphaned(trial v1alpha1.Trial, existing []string) bool {
+	exists := func(policy string) bool { return slices.Contains(existing, policy) }
+	return len(trial.SharedBy) > 0 && !slices.ContainsFunc(trial.SharedBy, exists)
 }
 
 // supersededBy names a source whose changes keep the trials of one canary from ending the wait of the workload being checked, empty for
