@@ -35,6 +35,8 @@ type Restart struct {
 	Remedy string `json:"remedy,omitempty"`
 	// alternative continues the remedy in a sentence.
 	alternative string
+	// duringRollout is true if a running rollout may make the remedy unnecessary.
+	duringRollout bool
 	// Freeze names the suspension or the Deny window that blocks the restart. EmergencyAdvice then names the command that bypasses it.
 	Freeze          string `json:"freeze,omitempty"`
 	EmergencyAdvice string `json:"emergency,omitempty"`
@@ -119,28 +121,37 @@ func (i *inventory) restartWithoutKick(u *sourceUse, pods []Pod) Restart {
 		}
 		return Restart{Unknown: true, Summary: summary, Remedy: "kubectl kick status " + target}
 	case !o.effective.Managed() || i.kickAbsent():
-		return Restart{Summary: "KICK does not manage it", Remedy: o.directRestart()}
+		return o.leftToUser("KICK does not manage it", o.directRestart())
 	case o.effective.KindForbidden(u.reference.Kind) && o.effective.IncludesSourceKind(u.reference.Kind):
-		return Restart{Summary: "KICK does not follow Secrets", Remedy: "kubectl kick restart " + target}
+		return o.leftToUser("KICK does not follow Secrets", "kubectl kick restart "+target)
 	case u.history.metadata.Labels[policy.IgnoreLabel] == "true":
-		return Restart{Summary: "the " + string(u.reference.Kind) + " has the label " + policy.IgnoreLabel,
-			Remedy: "kubectl kick restart " + target}
+		return o.leftToUser("the "+string(u.reference.Kind)+" has the label "+policy.IgnoreLabel, "kubectl kick restart "+target)
 	case u.review == nil:
-		return Restart{Summary: "its policies do not cover this " + string(u.reference.Kind), Remedy: "kubectl kick restart " + target}
+		return o.leftToUser("its policies do not cover this "+string(u.reference.Kind), "kubectl kick restart "+target)
 	default:
 		return Restart{}
 	}
 }
 
-// rollsAwayFrom reports whether a running rollout is replacing the Pods by ones that read less of a source, or do not use it.
-func (o *owner) rollsAwayFrom(ofPods sourceref.Reference) bool {
+// leftToUser is the result for a workload that KICK will not restart, and that the user may be restarting already.
+func (o *owner) leftToUser(why, remedy string) Restart {
+	return Restart{Summary: why, Remedy: remedy, duringRollout: o.rolloutRuns()}
+}
+
+// rolloutRuns reports whether the controller of a workload is replacing its Pods.
+func (o *owner) rolloutRuns() bool {
 	if o.workload == nil {
 		return false
 	}
 	state := o.workload.RolloutState()
 	stands := state.Complete || state.OnlyMissingPods || state.Failed || state.Paused || state.OnDelete
+	return !stands
+}
+
+// rollsAwayFrom reports whether a running rollout is replacing the Pods by ones that read less of a source, or do not use it.
+func (o *owner) rollsAwayFrom(ofPods sourceref.Reference) bool {
 	dropped := !o.refersTo(ofPods.Source) || ofPods.ReadsMoreThan(sourceref.Find(o.references, ofPods.Source))
-	return dropped && !stands
+	return dropped && o.rolloutRuns()
 }
 
 // howToReplace is the result of Report.HowToReplace.
@@ -178,7 +189,7 @@ func (c *checker) restartByKick(u *sourceUse, started bool) Restart {
 	case block.Wait == requeststatus.PolicySuspended && !started:
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
 	case block.Wait == requeststatus.DryRun && !started:
-		return Restart{Summary: "its policy is in dry-run mode", Remedy: o.directRestart()}
+		return o.leftToUser("its policy is in dry-run mode", o.directRestart())
 	case decision.Delivery() == review.Undeliverable:
 		return Restart{Summary: "KICK's restart has failed", Remedy: explain}
 	case decision.Rollout().Paused:

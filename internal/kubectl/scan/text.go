@@ -345,6 +345,9 @@ func (r Restart) After(message string) string {
 		return message + "; " + r.Summary + "; for the cause and the fix, run: " + r.Remedy
 	case r.Freeze != "":
 		return message + "; nothing will restart it, because " + r.Summary + " (" + r.Freeze + ")"
+	case r.duringRollout:
+		return message + "; its rollout is in progress; if old Pods remain after that, nothing will restart it, because " + r.Summary +
+			"; to fix that: " + r.Remedy
 	default:
 		return message + "; nothing will restart it, because " + r.Summary + "; to fix: " + r.Remedy + r.alternative
 	}
