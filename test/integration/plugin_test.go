@@ -143,7 +143,7 @@ var _ = Describe("kubectl kick restart", func() {
 		}
 		nextSecond()
 		Expect(pluginOutput(ctx, asked("--reason", "new licence", "--wait", "--timeout", pollTimeout.String())...)).To(And(
-			ContainSubstring("restart requested"), ContainSubstring("Executing"), ContainSubstring("Succeeded")))
+			ContainSubstring("restart requested"), ContainSubstring("\nrestarting\n"), ContainSubstring("Succeeded")))
 		live(ctx, w)
 		expectRestarts(ctx, 1, w)
 		found := existingRequest(ctx, w)

@@ -61,7 +61,8 @@ var _ = Describe("kubectl kick wait", func() {
 		w := deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "3s"))
 		w.Spec.Replicas = ptr.To[int32](2)
 		adopted(ctx, namespace, source, w)
-		waitSucceeds(ctx, w) // Nothing has changed.
+		Expect(pluginOutput(ctx, "wait", "deployment/web", "-n", namespace)).To( // Nothing has changed.
+			MatchRegexp(`deployment/web: the Pods have every change made before \S+\n$`))
 		expectRestarts(ctx, 0, w)
 		for i, value := range []string{"2", "3", "4"} {
 			nextSecond()

@@ -65,6 +65,12 @@ func (r Review) Rollout() rollout.State { return r.facts.Rollout }
 // Message is the Message of the reviewed assessment.
 func (r Review) Message() string { return Message(&r.Assessment, r.facts) }
 
+// Routine reports whether the Message has no exception and no remark, such as a Pod that is not ready or an earlier failure.
+func (r Review) Routine() bool {
+	hasException := r.Unverified.Any() || len(r.Unverified.NotReadyPods)+len(r.Assumed) > 0
+	return !hasException && !r.TemplateUsedElsewhere && r.Completion != assess.CompleteAfterFailure && len(r.facts.Pods) > 0
+}
+
 // IsServiceAccountSource reports whether clusters add a source to every Pod with its token. Clients read such a source again by themselves.
 func IsServiceAccountSource(source sourceref.Source) bool {
 	return source.Kind == v1alpha1.ConfigMap && slices.Contains([]string{"kube-root-ca.crt", "openshift-service-ca.crt"}, source.Name)

@@ -48,15 +48,20 @@ func waitForRestarts(ctx context.Context, s *session.Session, restarts []request
 
 func waitForRestartsInNamespace(ctx context.Context, s *session.Session, restarts []requestedRestart, multiple bool) (failures error) {
 	pending := slices.Clone(restarts)
-	last := map[string]string{}
+	lastStep := map[string]string{}
+	lastState := map[string]string{}
 	changes := &session.RequestWatcher{Session: s}
 	changes.Handle = func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		pending = slices.DeleteFunc(pending, func(restart requestedRestart) bool {
 			if r.Name != restart.request.Name || r.CreationTimestamp.Before(&restart.request.CreationTimestamp) {
 				return false
 			}
-			if line := requestview.StatusLine(r); line != last[r.Name] && observedGeneration(r, restart.request.Generation) {
-				last[r.Name] = line
+			answered := observedGeneration(r, restart.request.Generation)
+			if answered {
+				lastState[r.Name] = requestview.StatusLine(r)
+			}
+			if line := requestview.StepLine(r); answered && line != lastStep[r.Name] {
+				lastStep[r.Name] = line
 				if multiple {
 					line = restart.name + ": " + line
 				}
@@ -87,7 +92,7 @@ func waitForRestartsInNamespace(ctx context.Context, s *session.Session, restart
 	}
 	for _, restart := range pending {
 		failures = errors.Join(failures, fmt.Errorf("%s waiting for %s; the restart is still requested; last state: %s",
-			session.StopReason(ctx), restart.name, cmp.Or(last[restart.request.Name], "no answer from KICK")))
+			session.StopReason(ctx), restart.name, cmp.Or(lastState[restart.request.Name], "no answer from KICK")))
 	}
 	return failures
 }

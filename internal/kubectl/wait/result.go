@@ -1,6 +1,7 @@
 package wait
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -18,6 +20,8 @@ import (
 // checkResult says whether the wait is done, and whether some Pods could not be verified. It holds the line to print.
 type checkResult struct {
 	done, unverified bool
+	// routine is true if the line of a finished wait only says that the Pods are up to date.
+	routine bool
 	// belowPartition is true if Pods below the partition of a StatefulSet may be stale.
 	belowPartition bool
 	// assumed are the sources whose change the Pods are assumed to have.
@@ -29,13 +33,24 @@ type checkResult struct {
 	// mountsCSI is true if KICK follows a volume of the Secrets Store CSI driver. sinceMessage says how --changed-since is met.
 	mountsCSI          bool
 	sinceMessage, line string
+	// step is a short form of the line of an unfinished wait, empty for none. crashing names the Pods that crash meanwhile.
+	step     string
+	crashing []string
 }
+
+// progress is what an unfinished wait prints.
+func (r checkResult) progress() string {
+	return cmp.Or(r.step, r.line) + scan.CrashingSuffix(r.crashing)
+}
+
+// state describes an unfinished wait in full, for a timeout.
+func (r checkResult) state() string { return r.line + scan.CrashingSuffix(r.crashing) }
 
 func deliveredResult(input explain.Input, reviewed review.Review, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{
 		done: true, unverified: reviewed.Unverified.Any(), belowPartition: reviewed.Unverified.Partition, assumed: reviewed.Assumed,
 		excluded: input.ExcludedSources(), notInTemplate: reviewed.PodOnlySources,
-		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: reviewed.Message(),
+		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: reviewed.Message(), routine: reviewed.Routine(),
 	}
 	for _, readState := range readStates {
 		if !readState.Forbidden { // KICK may follow the source by a policy that the user may not read.
@@ -88,6 +103,9 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 	} else if r.mountsCSI {
 		s.PrintLine("%s: note that KICK cannot see a change that the CSI driver has not fetched yet; to wait for such a change, add "+
 			"--changed-since with a time just after you changed the store", name)
+	}
+	if claimed := caveat == "" && len(r.notInTemplate) == 0; claimed && r.routine {
+		return nil // The line would only repeat the claim.
 	}
 	if len(r.excluded)+len(r.notInTemplate) > 0 && !r.unverified {
 		r.line = "for the sources that KICK follows, " + r.line

@@ -75,6 +75,38 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 	}
 }
 
+func TestAFinishedWaitHasASecondLineOnlyForARemark(t *testing.T) {
+	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	const claim = "deployment/web: the Pods have every change made before 2026-08-06T12:00:00Z\n"
+	for name, tc := range map[string]struct {
+		pods []freshness.Pod
+		want string
+	}{
+		"an up-to-date Pod": {[]freshness.Pod{{ScheduledAt: noon}}, claim},
+		"no Pod":            {nil, claim + "deployment/web: the workload has no Pods, and its next Pods will read the current content\n"},
+	} {
+		w := &waiter{cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))}, requiredChanges: &assess.Observed{}}
+		result, err := w.evaluate(explain.Input{Facts: assess.Facts{
+			Policy: policy.Effective{Policies: []policy.Policy{{}}}, Rollout: rollout.State{Complete: true},
+			Snapshot: freshness.Snapshot{Pods: tc.pods, Revision: &rollout.Revision{}},
+		}})
+		if err != nil || !result.done {
+			t.Fatalf("%s: the wait is not done: %+v, %v", name, result, err)
+		}
+		var out bytes.Buffer
+		if err := result.printSummary(plugintest.NewSession(nil, noon, &out, &out), "deployment/web", noon, true); err != nil || out.String() != tc.want {
+			t.Errorf("%s: it says\n%s%v", name, &out, err)
+		}
+	}
+}
+
+func TestATimeoutHasTheWholeMessageOfAShortenedStep(t *testing.T) {
+	result := checkResult{line: "the whole message", step: "restarting", crashing: []string{"web-1"}}
+	if result.progress() != "restarting; Pod web-1 is crashing" || result.state() != "the whole message; Pod web-1 is crashing" {
+		t.Errorf("the progress is %q, and the state %q", result.progress(), result.state())
+	}
+}
+
 func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}

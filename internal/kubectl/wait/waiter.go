@@ -29,7 +29,6 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 	"github.com/kick-dev/kick/internal/kubectl/requestview"
-	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
 )
 
@@ -41,8 +40,8 @@ type waiter struct {
 	uid       types.UID
 	// startedAt is when the command started. since is the time of --changed-since, zero without that flag.
 	startedAt, since time.Time
-	// lastLine is the state that was last printed.
-	lastLine string
+	// last is the result of the last check.
+	last checkResult
 	// writtenVersions holds the resource versions that the sources had at KICK's first response.
 	writtenVersions map[sourceref.Source]string
 	// manual is the manual restart to wait for. redirected is true while the webhook has redirected that restart and it is not in the
@@ -139,22 +138,20 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	case result.done:
 		return result, w.checkForbiddenSecrets(ctx, input.Facts.Pods)
 	default:
-		result.line += crashingPodsSuffix(input.Facts.Pods, result.line)
+		result.crashing = crashingPods(input.Facts.Pods)
 		return result, nil
 	}
 }
 
-// crashingPodsSuffix returns a suffix for a line, with the crashing Pods that the line does not name yet. The request names crashing Pods
-// only after half a minute.
-func crashingPodsSuffix(pods []freshness.Pod, line string) string {
-	var names []string
+// crashingPods names the Pods that crash. The request names them only after half a minute.
+func crashingPods(pods []freshness.Pod) (names []string) {
 	for _, pod := range pods {
-		if pod.Crashing && !pod.Terminating() && !strings.Contains(line, pod.Name) {
+		if pod.Crashing && !pod.Terminating() {
 			names = append(names, pod.Name)
 		}
 	}
 	slices.Sort(names)
-	return scan.CrashingSuffix(names)
+	return names
 }
 
 // checkForbiddenSecrets checks the Secrets that the policies cover and that KICK may not read. It fails unless the Pods are newer than
@@ -288,11 +285,13 @@ func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 	case delivery == review.Undeliverable:
 		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", w.key.ID(), requestview.StatusLine(input.Request))
 	case status != nil && !status.Phase.Terminal():
-		return checkResult{line: requestview.StatusLine(input.Request)}, nil
+		return checkResult{line: requestview.StatusLine(input.Request), step: requestview.StepLine(input.Request)}, nil
 	case len(reviewed.StaleChanges()) == 0 && len(reviewed.Terminating.Pods) > 0:
 		pods := textutil.Plural(len(reviewed.Terminating.Pods), "old Pod is", "old Pods are")
 		return checkResult{line: pods + " still shutting down"}, nil
+	case !reviewed.RolloutDone:
+		return checkResult{line: "waiting for the current rollout to finish"}, nil
 	default:
-		return checkResult{line: "some Pods are stale: KICK has not processed the change yet, or waits for a rollout to finish"}, nil
+		return checkResult{line: "waiting for KICK to process the change"}, nil
 	}
 }

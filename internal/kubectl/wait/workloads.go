@@ -36,7 +36,7 @@ func ForWorkloads(ctx context.Context, s *session.Session, keys []workload.Key, 
 		ws.poll(ctx)
 	}
 	for _, w := range ws.pending {
-		ws.failures = append(ws.failures, waitStoppedError(ctx, ws.name(w.key), w.lastLine))
+		ws.failures = append(ws.failures, waitStoppedError(ctx, ws.name(w.key), w.last.state()))
 	}
 	if more := len(ws.failures) - maxReportedFailures; more > 0 {
 		ws.failures = append(ws.failures[:maxReportedFailures], fmt.Errorf("and %d more", more))
@@ -83,12 +83,13 @@ func (ws *workloadsWait) poll(ctx context.Context) {
 			ws.fail(w.key, err)
 		case result.done:
 			ws.fail(w.key, result.printSummary(ws.Session, ws.name(w.key), ws.options.StartedAt, ws.options.Strict))
-		case result.line != w.lastLine && ws.multipleWorkloads:
-			ws.PrintLine("%s: %s", ws.name(w.key), result.line)
-		case result.line != w.lastLine:
-			ws.PrintLine("%s", result.line)
+		case result.progress() == w.last.progress():
+		case ws.multipleWorkloads:
+			ws.PrintLine("%s: %s", ws.name(w.key), result.progress())
+		default:
+			ws.PrintLine("%s", result.progress())
 		}
-		w.lastLine = result.line
+		w.last = result
 		return result.done || err != nil
 	})
 }
