@@ -41,7 +41,7 @@ finish() {
     kubectl get kickpolicies,kickrequests,pods --all-namespaces >&2 || true
   fi
   if [ -x bin/testbed ]; then
-    bin/testbed down --dir "$dir" || status=1
+    bin/testbed down --dir "$dir" >/dev/null || status=1
   fi
   if [ "$status" -eq 0 ]; then
     rm -rf "$dir"
@@ -86,14 +86,17 @@ change() {
 step "Building KICK (the first build takes a few minutes)"
 make build bin/testbed
 
-step "Starting etcd, the Kubernetes control plane, simulated nodes and cert-manager (the first run downloads and builds them)"
-bin/testbed up --dir "$dir" --cert-manager --image "ghcr.io/kick-dev/kick=$PWD/bin/manager"
+step "Starting Kubernetes with simulated nodes (the first run downloads and builds it)"
+# The advice to export KUBECONFIG is of no use for a cluster that ends with the demo.
+bin/testbed up --dir "$dir" --cert-manager --image "ghcr.io/kick-dev/kick=$PWD/bin/manager" | sed '/^export KUBECONFIG=/d'
 
 step "Installing KICK"
-run helm install kick charts/kick --namespace kick-system --create-namespace --wait --timeout 3m >/dev/null
+install=(helm install kick charts/kick -n kick-system --create-namespace --wait --timeout 3m)
+echo "\$ ${install[*]}"
+"${install[@]}" >/dev/null
 run kubectl get pods -n kick-system
 
-step "Creating two Deployments. Both use the Secret db, and web also uses the ConfigMap settings"
+step "Creating two Deployments: both use the Secret db, web also the ConfigMap settings"
 run kubectl apply -f docs/examples/shop.yaml
 run kubectl rollout status deployment -n shop --timeout "$timeout"
 
@@ -107,7 +110,7 @@ run kubectl get kickrequests -n shop
 step "Changing the ConfigMap. KICK restarts web"
 change configmap/settings '{"data":{"greeting":"Welcome"}}' 0 1
 
-step "Changing the Secret. KICK restarts both Deployments, and web no sooner than 30 seconds after its last restart"
+step "Changing the Secret. KICK restarts both, and leaves 30s between the restarts of web"
 change secret/db '{"stringData":{"password":"second"}}' 1 1
 
 step "kubectl rollout restart would bypass the policy, so KICK refuses it"
