@@ -151,24 +151,31 @@ func anchors(text string) (all []string) {
 	return all
 }
 
-// The walkthroughs of CONTRIBUTING.md have a file in their second column, and names from that file in the third.
-func TestTheWalkthroughsNameCodeThatExists(t *testing.T) {
-	guide, err := fs.ReadFile(repository, "CONTRIBUTING.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows := regexp.MustCompile(`(?m)\]\(([^)]+\.go)\) \|(.*)\|$`).FindAllStringSubmatch(string(guide), -1)
-	if len(rows) == 0 {
-		t.Fatal("CONTRIBUTING.md has no walkthrough")
-	}
-	for _, row := range rows {
-		source, err := fs.ReadFile(repository, row[1])
+// The tables that lead through the code end with two columns: links to Go files, and names from those files.
+func TestTheTablesNameCodeThatExists(t *testing.T) {
+	row := regexp.MustCompile(`(?m)\|([^|\n]*\.go\)) \|([^|\n]*)\|$`)
+	for _, page := range []string{"docs/architecture.md", "controllers/README.md", "internal/core/README.md", "internal/core/gate/README.md"} {
+		text, err := fs.ReadFile(repository, page)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, quoted := range code.FindAllString(row[2], -1) {
-			if name := strings.Trim(quoted, "`"); !regexp.MustCompile(`\b` + name + `\b`).Match(source) {
-				t.Errorf("CONTRIBUTING.md names %s, which is not in %s", name, row[1])
+		rows := row.FindAllStringSubmatch(string(text), -1)
+		if len(rows) == 0 {
+			t.Errorf("%s has no table of files and names", page)
+		}
+		for _, cells := range rows {
+			var sources []byte
+			for _, target := range link.FindAllStringSubmatch(cells[1], -1) {
+				source, err := fs.ReadFile(repository, path.Join(path.Dir(page), target[1]))
+				if err != nil {
+					t.Fatal(err)
+				}
+				sources = append(sources, source...)
+			}
+			for _, quoted := range code.FindAllString(cells[2], -1) {
+				if name := strings.Trim(quoted, "`"); !regexp.MustCompile(`\b` + name + `\b`).Match(sources) {
+					t.Errorf("%s names %s, which is not in%s", page, name, cells[1])
+				}
 			}
 		}
 	}
