@@ -45,6 +45,10 @@ func SourceOf(trial v1alpha1.Trial) sourceref.Source {
 	return sourceref.Source{Kind: trial.Change.Kind, Name: trial.Change.Name}
 }
 
+// deployedWithChange reports whether the Pods of a trial got the change without a restart for that change. The ledger stores this as an
+// empty stamp.
+func deployedWithChange(trial v1alpha1.Trial) bool { return trial.Stamp == "" }
+
 // withResult returns a peer with the result of its trials, of which there is at least one. One success is enough.
 func (p Peer) withResult(trials Trials, input Input) Peer {
 	last := trials[len(trials)-1]
@@ -129,7 +133,7 @@ func (t Trials) supersededBy(input Input) string {
 // proceed. A consumer that was deployed with the change and has passed replaces it.
 func (s SourceConsumers) lostCanaries(period sourcerecord.Span, input Input) (peers []Peer) {
 	ofChange := s.Trials.Where(func(trial v1alpha1.Trial) bool { return trial.Change.ChangedAt.Time.Equal(period.Since) })
-	deployed := ofChange.Where(func(trial v1alpha1.Trial) bool { return trial.Stamp == "" })
+	deployed := ofChange.Where(deployedWithChange)
 	for _, trial := range ofChange {
 		id := ID{Namespace: s.Namespace, Kind: trial.Kind, Name: trial.Name}
 		own := s.Trials.By(id).Since(period.Since)

@@ -247,7 +247,7 @@ func (r Record) MissingKey(reference sourceref.Reference) string {
 func (r Record) CreationAt(changedAt time.Time) *Creation {
 	creation := Creation{Source: changedAt.Equal(r.CreatedAt)}
 	if r.CreatedAt.IsZero() {
-		creation.Source = changedAt.Equal(changedAt.Truncate(time.Second)) // Only a first read records whole seconds.
+		creation.Source = IsFirstReadTime(changedAt)
 	}
 	creation.Observed = creation.Source && r.CreationObserved
 	for _, key := range r.Keys {

@@ -17,6 +17,11 @@ import (
 // between them never rounds it.
 const Precision = time.Microsecond
 
+// IsFirstReadTime reports whether a change time comes from KICK's first read of a source, and not from a change that KICK saw. A first read
+// copies a timestamp of the API server, which has whole seconds, while changeTime returns a time within a second. Requests, and records
+// from older versions of KICK, store the difference in no other way.
+func IsFirstReadTime(changedAt time.Time) bool { return changedAt.Nanosecond() == 0 }
+
 // Record is the stored state of a source.
 type Record struct {
 	// ResourceVersion last seen.

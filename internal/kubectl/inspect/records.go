@@ -63,7 +63,7 @@ func (r *records) recordFromRequest(name source.Key) *sourcerecord.Record {
 		return nil
 	}
 	record := &sourcerecord.Record{ChangedAt: latest}
-	if latest.Nanosecond() == 0 { // Only first reads have whole seconds.
+	if sourcerecord.IsFirstReadTime(latest) {
 		record.FirstReadAt = latest
 	}
 	if metadata := r.written[name.Source]; metadata != nil {
