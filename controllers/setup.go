@@ -65,6 +65,8 @@ import (
 type Options struct {
 	// Namespace is KICK's own namespace. It holds the ledgers, and no policy manages it.
 	Namespace string
+	// Installation begins the names of KICK's ValidatingAdmissionPolicies.
+	Installation string
 	// WatchNamespaces are the namespaces whose objects are cached; nil stands for all.
 	WatchNamespaces []string
 	// WithoutSecrets is true if KICK has no permission on Secrets outside its own namespace.
@@ -209,6 +211,7 @@ func New(cluster Cluster, options Options) *Controllers {
 	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock), leaderSince: sync.OnceValue(now)}
 	c.restarts = restarts.New(restarts.Config{
 		Client: cluster.Client, Ledger: store, Clock: options.Clock, MaxConcurrent: options.MaxConcurrentRestarts, Workers: options.Workers,
+		Installation: options.Installation,
 		Gatherer: &facts.Gatherer{
 			Resolver: resolver, Owners: cluster.Owners, Mounts: cluster.Mounts, Now: now, LocalClock: cluster.Clock, StartedAt: now(),
 			Releases: &source.ReleaseRecords{Sources: resolver.Sources}, ComparesCopies: true, LeaderSince: c.leaderSince,

@@ -299,6 +299,11 @@ type KickPolicyStatus struct {
 	// +optional
 	MatchedWorkloads *int32 `json:"matchedWorkloads,omitempty"`
 
+	// unsuspendedWorkloads is the number of those workloads that other policies restart although this policy is suspended.
+	//
+	// +optional
+	UnsuspendedWorkloads int32 `json:"unsuspendedWorkloads,omitempty"`
+
 	// observedSources is the number of distinct Secrets and ConfigMaps that the selected workloads use and that match
 	// discovery.dependencySelector. KICK updates the number at most once a minute.
 	//

@@ -50,7 +50,8 @@ type ManualRestart struct {
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy"`
 
-	// reason is an optional note on why you requested the restart. It is kept in the restart history.
+	// reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+	// restart webhook" marks a redirected restart.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
@@ -90,12 +91,19 @@ func (m *ManualRestart) DropOverrides() {
 	m.OverrideSuspend = nil
 }
 
-// RedirectedReason begins the reason of a restart that the webhook has redirected. Earlier versions continued with other words.
-const RedirectedReason = "redirected by the "
+// RedirectedReason marks a restart that the webhook has redirected. It begins spec.manual.reason, and a note may follow. The markers are
+// stored, so they must not change. Earlier versions wrote formerRedirectedReason.
+const (
+	RedirectedReason       = "redirected by the restart webhook"
+	formerRedirectedReason = "redirected by the guard"
+)
 
 // Redirected reports whether the restart comes from a direct restart, such as kubectl rollout restart. The restart may be nil.
 func (m *ManualRestart) Redirected() bool {
-	return m != nil && strings.HasPrefix(m.Reason, RedirectedReason)
+	if m == nil {
+		return false
+	}
+	return strings.HasPrefix(m.Reason, RedirectedReason) || strings.HasPrefix(m.Reason, formerRedirectedReason)
 }
 
 // TargetRef identifies one workload.
@@ -292,6 +300,11 @@ type KickRequestStatus struct {
 	//
 	// +optional
 	ReadingSince *metav1.Time `json:"readingSince,omitempty"`
+
+	// immutableSourceRecreated is true if the request has ended, but Pods may have the old value of a recreated immutable source.
+	//
+	// +optional
+	ImmutableSourceRecreated bool `json:"immutableSourceRecreated,omitempty"`
 
 	// wishes lists up to ten of the most recent requests for a manual restart that the next restart will fulfill, oldest first. spec.manual
 	// holds only the newest.

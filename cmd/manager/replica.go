@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -154,9 +155,13 @@ func (r *replica) watchedFromTheStart() []client.Object {
 	return append(workload.Objects(), &v1alpha1.KickRequest{})
 }
 
+// defaultInstallation is the name of the usual installation. Only --webhook-configuration tells the manager another name.
+const defaultInstallation = "kick"
+
 func (r *replica) addControllers() error {
 	o := r.options
 	return controllers.SetupWithManager(r.mgr, controllers.Options{
+		Installation:          cmp.Or(o.webhookConfiguration, defaultInstallation),
 		Namespace:             o.namespace,
 		WatchNamespaces:       cachedNamespaces(o),
 		WithoutSecrets:        !o.followSecrets,

@@ -1143,7 +1143,6 @@ spec:
   validations:
   - expression: size(variables.changed) == 0
     reason: Forbidden
-    # KICK and its plugin recognize this denial by its first words.
     message: >-
       KICK's service account may only restart workloads, but this write changes another field.
       If a mutating webhook makes that change, an administrator can exclude that account from the webhook, or set the chart value admissionPolicy=Warn.

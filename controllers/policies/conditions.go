@@ -60,8 +60,8 @@ func scopeExclusive(found coverage) metav1.Condition {
 	message := "other policies also select workloads of this policy, so a restart waits until all active policies allow it: " +
 		strings.Join(others, ", ")
 	if found.notSuspended > 0 {
-		message = fmt.Sprintf("%s%d of %s, which active policies also manage: %s; to stop their restarts, %s", policy.SuspensionHasNoEffect,
-			found.notSuspended, textutil.Plural(int(found.workloads), "workload", "workloads"), strings.Join(others, ", "),
+		message = fmt.Sprintf("spec.suspend has no effect on %d of %s, which active policies also manage: %s; to stop their restarts, %s",
+			found.notSuspended, textutil.Plural(found.workloads, "workload", "workloads"), strings.Join(others, ", "),
 			policy.StopRestartsHint)
 	}
 	return newCondition(v1alpha1.ConditionScopeExclusive, false, v1alpha1.ReasonSharedWorkloads, message)
@@ -71,7 +71,7 @@ func scopeExclusive(found coverage) metav1.Condition {
 func reportLiftedSuspension(status *v1alpha1.KickPolicyStatus) {
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	scope := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionScopeExclusive)
-	if ready.Reason == v1alpha1.ReasonSuspended && scope != nil && strings.HasPrefix(scope.Message, policy.SuspensionHasNoEffect) {
+	if ready.Reason == v1alpha1.ReasonSuspended && scope != nil && status.UnsuspendedWorkloads > 0 {
 		ready.Message = scope.Message
 	}
 }

@@ -217,6 +217,7 @@ func (r *Controller) updateCounts(
 	}
 	r.setCountedAt(name, r.Now())
 	status.MatchedWorkloads = &found.workloads
+	status.UnsuspendedWorkloads = found.notSuspended
 	status.ObservedSources = &found.sources
 	r.setCondition(status, current, scopeExclusive(found))
 	match := found.match

@@ -21,7 +21,7 @@ type coverage struct {
 	// shared counts, for each other policy, the workloads that both policies select.
 	shared map[string]int
 	// notSuspended counts the workloads that other policies restart although this policy is suspended.
-	notSuspended int
+	notSuspended int32
 	match        policy.SelectorResult
 }
 
@@ -48,7 +48,7 @@ func computeCoverage(ctx context.Context, resolver *facts.Resolver, current v1al
 	discovery := &current.Terms().Discovery
 	c.match = policy.CheckWorkloadSelector(&discovery.WorkloadSelector, c.candidates)
 	if c.match.Reason == v1alpha1.ReasonMatched && c.workloads == 0 {
-		c.match = policy.SelectorResult{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.NothingSelectedMessage(c.anyMatched)}
+		c.match = parsed.NothingSelected(c.anyMatched)
 	}
 	if result, misses := policy.CheckDependencySelector(discovery.DependencySelector, slices.Collect(maps.Values(c.consumed))); misses {
 		c.match = result

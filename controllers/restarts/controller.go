@@ -48,12 +48,14 @@ type PodWatcher interface {
 
 // Config holds the dependencies and settings of the controller.
 type Config struct {
-	Client     client.Client
-	Gatherer   *facts.Gatherer
-	Ledger     *ledger.Store
-	Clock      *servertime.Clock
-	Settings   request.Settings
-	PodWatcher PodWatcher
+	// Installation begins the names of KICK's ValidatingAdmissionPolicies.
+	Installation string
+	Client       client.Client
+	Gatherer     *facts.Gatherer
+	Ledger       *ledger.Store
+	Clock        *servertime.Clock
+	Settings     request.Settings
+	PodWatcher   PodWatcher
 	// Timers is the local clock.
 	Timers clock.WithDelayedExecution
 	// CheckPolicyWatches returns an error while the cache may lack a change of a policy for a namespace. It may be nil.
@@ -349,7 +351,7 @@ func (r *reconciliation) stamp(ctx context.Context, saved *v1alpha1.KickRequest,
 		r.gathering.RecordRestart(step.Stamp, now)
 		return r.advance(ctx, saved)
 	case isDenied(err):
-		message := workload.DescribeDenial(target.Key, step.Stamp, err)
+		message := workload.DescribeDenial(r.Installation, target.Key, step.Stamp, err)
 		r.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: message, Until: r.Clock.Now().Add(denialRetryInterval)}
 		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeDenied)
 		return ctrl.Result{RequeueAfter: time.Millisecond}, nil

@@ -297,7 +297,7 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 		untilColumn(status, now), changed, requestview.Causes(status),
 	}
 	if t.wide {
-		state, _, _ := strings.Cut(ready.Message, "; ") // explain shows the rest.
+		state := textutil.FirstPart(ready.Message) // explain shows the rest.
 		cells = append(cells, cmp.Or(strings.Join(strings.Fields(state), " "), "-"))
 	}
 	t.row(r.Namespace, cells...)

@@ -86,7 +86,22 @@ func (e *Events) emit(regarding, related runtime.Object, warning bool, reason st
 	case eventNotification:
 		action = "Notify"
 	}
-	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", textutil.Truncate(strings.Join(parts, ": "), maxNote))
+	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", textutil.Truncate(strings.Join(parts, noteSeparator), maxNote))
+}
+
+// noteSeparator stands between the parts of a note. Plugins of all versions split stored events at it.
+const noteSeparator = ": "
+
+// RequestReasonIn returns the reason of the request that an event reports, such as OutsideSchedule. An event has no field for that reason,
+// so it is the first part of the note. The result is empty for an event whose note has no such part.
+func RequestReasonIn(event *corev1.Event) string {
+	switch event.Reason {
+	case EventKickWaiting, EventKickBlocked, EventKickFailed, EventKickNotNeeded:
+		if reason, _, found := strings.Cut(event.Message, noteSeparator); found {
+			return reason
+		}
+	}
+	return ""
 }
 
 // Kicked says that KICK has started a restart, and why.

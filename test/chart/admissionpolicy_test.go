@@ -51,6 +51,14 @@ func TestTheAdmissionPoliciesMatchTheReleasesOwnObjects(t *testing.T) {
 			if got := specs[kind].MatchConditions[0].Expression; !strings.HasSuffix(got, want) {
 				t.Errorf("the policy for %s matches %s, want %s", kind, got, want)
 			}
+			earlierPluginsSearchFor := "KICK's service account may only"
+			if kind == "workloads" {
+				earlierPluginsSearchFor += " restart workloads"
+			}
+			denial := specs[kind].Validations[0]
+			if string(*denial.Reason) != "Forbidden" || !strings.HasPrefix(denial.Message, earlierPluginsSearchFor) {
+				t.Errorf("the policy for %s denies with %s: %s", kind, *denial.Reason, denial.Message)
+			}
 		}
 		if got := specs["secrets"].MatchConstraints.NamespaceSelector.MatchLabels[corev1.LabelMetadataName]; got != r.home() {
 			t.Errorf("Secrets are restricted in namespace %q, want %q", got, r.home())

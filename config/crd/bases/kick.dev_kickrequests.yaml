@@ -121,8 +121,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   reason:
-                    description: reason is an optional note on why you requested the
-                      restart. It is kept in the restart history.
+                    description: |-
+                      reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                      restart webhook" marks a redirected restart.
                     maxLength: 1024
                     type: string
                   requestedAt:
@@ -574,8 +575,9 @@ spec:
                               type: array
                               x-kubernetes-list-type: atomic
                             reason:
-                              description: reason is an optional note on why you requested
-                                the restart. It is kept in the restart history.
+                              description: |-
+                                reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                                restart webhook" marks a redirected restart.
                               maxLength: 1024
                               type: string
                             requestedAt:
@@ -685,8 +687,9 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           reason:
-                            description: reason is an optional note on why you requested
-                              the restart. It is kept in the restart history.
+                            description: |-
+                              reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                              restart webhook" marks a redirected restart.
                             maxLength: 1024
                             type: string
                           requestedAt:
@@ -1002,8 +1005,9 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           reason:
-                            description: reason is an optional note on why you requested
-                              the restart. It is kept in the restart history.
+                            description: |-
+                              reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                              restart webhook" marks a redirected restart.
                             maxLength: 1024
                             type: string
                           requestedAt:
@@ -1113,8 +1117,9 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         reason:
-                          description: reason is an optional note on why you requested
-                            the restart. It is kept in the restart history.
+                          description: |-
+                            reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                            restart webhook" marks a redirected restart.
                           maxLength: 1024
                           type: string
                         requestedAt:
@@ -1264,6 +1269,10 @@ spec:
                 maxItems: 10
                 type: array
                 x-kubernetes-list-type: atomic
+              immutableSourceRecreated:
+                description: immutableSourceRecreated is true if the request has ended,
+                  but Pods may have the old value of a recreated immutable source.
+                type: boolean
               latestObservedDependencyChange:
                 description: |-
                   latestObservedDependencyChange is the time of the most recent change of any source that KICK tracks for this workload, with
@@ -1420,8 +1429,9 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     reason:
-                      description: reason is an optional note on why you requested
-                        the restart. It is kept in the restart history.
+                      description: |-
+                        reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                        restart webhook" marks a redirected restart.
                       maxLength: 1024
                       type: string
                     requestedAt:

@@ -142,7 +142,7 @@ func warnSelectorMismatch(in warningInput) []string {
 		anyMatched := slices.ContainsFunc(in.workloads, func(n nearbyWorkload) bool {
 			return in.parsed.MatchesKindAndLabels(n.policyWorkload)
 		})
-		return []string{in.parsed.NothingSelectedMessage(anyMatched)}
+		return []string{in.parsed.NothingSelected(anyMatched).Message}
 	}
 	return nil
 }

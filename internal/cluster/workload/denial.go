@@ -1,8 +1,12 @@
 package workload
 
 import (
+	"errors"
 	"fmt"
-	"strings"
+	"regexp"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
@@ -12,24 +16,35 @@ import (
 // Set by: You.
 const TouchedAtAnnotation = "kick.dev/touched-at"
 
-// ownPolicyPrefix begins the message of the chart's ValidatingAdmissionPolicy for workloads.
-const ownPolicyPrefix = "KICK's service account may only restart workloads"
+// ownPolicySuffixes end the names of the chart's ValidatingAdmissionPolicies. The name of the installation comes first.
+var ownPolicySuffixes = []string{"-workloads", "-webhooks", "-secrets"}
+
+// policyDenialPattern finds the name of the policy and its message in an error of the API server (k8s.io/apiserver,
+// admission/plugin/policy/validating).
+var policyDenialPattern = regexp.MustCompile(`(?s)ValidatingAdmissionPolicy '([^']+)'(?: with binding '[^']+')? denied request: (.*)`)
 
 // maxDenialLength keeps the command whole in a condition or an event, also if a warning about a certificate follows.
 const maxDenialLength = 750
 
-// OwnPolicyDenial returns the message with which KICK's own admission policy has denied a restart. It reports false for any other error.
-func OwnPolicyDenial(err error) (string, bool) {
-	_, rest, found := strings.Cut(err.Error(), ownPolicyPrefix)
-	return ownPolicyPrefix + rest, found
+// OwnPolicyDenial returns the message with which one of KICK's own admission policies has denied a write. It reports false for any other
+// error, also if the policy could not be evaluated. The installation has the name of KICK's Deployment and webhook configurations.
+func OwnPolicyDenial(installation string, err error) (string, bool) {
+	match := policyDenialPattern.FindStringSubmatch(err.Error())
+	if match == nil || !apierrors.IsForbidden(err) {
+		return "", false
+	}
+	return match[2], slices.ContainsFunc(ownPolicySuffixes, func(suffix string) bool { return match[1] == installation+suffix })
 }
 
 // DescribeDenial says why the API server has denied the write of a stamp. If KICK's own admission policy did, it ends with TouchAdvice.
-func DescribeDenial(key Key, stamp string, err error) string {
+func DescribeDenial(installation string, key Key, stamp string, err error) string {
 	const preface = "the restart was rejected, and KICK retries it every minute: "
-	denial, own := OwnPolicyDenial(err)
-	if !own {
+	if errors.Is(err, ErrStampDropped) {
 		return preface + err.Error()
+	}
+	denial, own := OwnPolicyDenial(installation, err)
+	if !own {
+		return preface + textutil.OnePart(err.Error())
 	}
 	advice := " Or " + TouchAdvice(key, stamp)
 	return textutil.Truncate(preface+denial, maxDenialLength-len(advice)) + advice

@@ -15,14 +15,16 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/restartannotation"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // ErrWorkloadChanged means that the workload changed after KICK checked it, so nothing was written.
 var ErrWorkloadChanged = errors.New("the workload changed after KICK checked it")
 
 // ErrStampDropped says that the API server accepted the stamp and stored the workload without it.
-var ErrStampDropped = errors.New("the API server stored the workload without the annotation " + v1alpha1.RestartedAtAnnotation +
-	", or a Rollout without spec.restartAt; look for a mutating webhook or policy that removes it")
+var ErrStampDropped = errors.New(textutil.JoinParts(
+	"the API server stored the workload without the annotation "+v1alpha1.RestartedAtAnnotation+", or a Rollout without spec.restartAt",
+	"look for a mutating webhook or policy that removes it"))
 
 // maxStampAttempts limits the attempts to stamp a workload that another writer keeps changing, for example by scaling it.
 const maxStampAttempts = 10

@@ -29,7 +29,8 @@ func (e *Eviction) BlockedMessage() string {
 	case e == nil:
 		return ""
 	case e.Rollout.condition("InvalidSpec").Status == metav1.ConditionTrue:
-		return "Argo Rollouts does not restart Pods while the Rollout has the condition InvalidSpec; fix the Rollout's spec"
+		return textutil.JoinParts("Argo Rollouts does not restart Pods while the Rollout has the condition InvalidSpec",
+			"fix the Rollout's spec")
 	case e.Rollout.ObservedGeneration() < e.Rollout.Generation:
 		return cmp.Or(e.OverlappingBudgetsMessage(), notObservedMessage)
 	default:
@@ -52,8 +53,8 @@ func (e *Eviction) OverlappingBudgetsMessage() string {
 		}
 		if len(names) > 1 {
 			slices.Sort(names)
-			return fmt.Sprintf("the PodDisruptionBudgets %s select the same Pod, so its eviction would fail and stall the Argo Rollouts "+
-				"controller, even for an abort; make sure that only one budget selects the Pods", textutil.JoinShort(names))
+			return textutil.JoinParts("the PodDisruptionBudgets "+textutil.JoinShort(names)+" select the same Pod, so its eviction would "+
+				"fail and stall the Argo Rollouts controller, even for an abort", "make sure that only one budget selects the Pods")
 		}
 	}
 	return ""
@@ -64,9 +65,8 @@ func (e *Eviction) zeroDisruptionBudgetMessage() string {
 	for _, budget := range e.Budgets {
 		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
 		if budget.NeverAllowsDisruptions() && slices.ContainsFunc(activePods(e.Pods), selected) {
-			return fmt.Sprintf("the PodDisruptionBudget %s allows no disruptions even when all Pods are ready, so Argo Rollouts cannot "+
-				"evict any; relax the budget, or add replicas if its minAvailable is a fixed number",
-				budget.Name)
+			return textutil.JoinParts("the PodDisruptionBudget "+budget.Name+" allows no disruptions even when all Pods are ready, so "+
+				"Argo Rollouts cannot evict any", "relax the budget, or add replicas if its minAvailable is a fixed number")
 		}
 	}
 	return ""
@@ -84,15 +84,14 @@ func (e *Eviction) unreadyPodsMessage() string {
 			unready = append(unready, pod.Name)
 		}
 	}
-	const notEvicting = "Argo Rollouts does not evict Pods while only %d of %d Pods are ready"
+	notEvicting := fmt.Sprintf("Argo Rollouts does not evict Pods while only %d of %d Pods are ready", ready, desired)
 	switch {
 	case desired-ready < e.Rollout.maxUnavailable():
 		return ""
 	case len(unready) == 0:
-		return fmt.Sprintf(notEvicting+"; the other Pods do not exist", ready, desired)
+		return textutil.JoinParts(notEvicting, "the other Pods do not exist")
 	default:
-		return fmt.Sprintf(notEvicting+"; delete the Pods that do not recover: %s", ready, desired, textutil.JoinShort(unready)) +
-			e.abortAdvice(unready)
+		return textutil.JoinParts(notEvicting, "delete the Pods that do not recover: "+textutil.JoinShort(unready), e.abortAdvice(unready))
 	}
 }
 
@@ -104,7 +103,7 @@ func (e *Eviction) abortAdvice(unready []string) string {
 	if !e.Rollout.promotable() || !slices.ContainsFunc(activePods(e.Pods), ofRelease) {
 		return ""
 	}
-	return "; if the Pods of the current release cannot become ready, abort the release"
+	return "if the Pods of the current release cannot become ready, abort the release"
 }
 
 // DowntimeMessage says which serving Pods a restart could evict all at once. It is empty if some Pods always keep serving.

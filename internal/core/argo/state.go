@@ -17,8 +17,9 @@ import (
 // maxClockSkew is how far in the future restartAt may be and still count as started. KICK's own value can be a little ahead of any clock.
 const maxClockSkew = 5 * time.Second
 
-const notObservedMessage = "the Argo Rollouts controller has not observed the current spec yet; if it is running, check whether two " +
-	"PodDisruptionBudgets select the same Pod, which stalls it until you remove one of them or spec.restartAt"
+var notObservedMessage = textutil.JoinParts("the Argo Rollouts controller has not observed the current spec yet",
+	"if it is running, check whether two PodDisruptionBudgets select the same Pod, which stalls it until you remove one of them or "+
+		"spec.restartAt")
 
 // Traits are the properties of an Argo Rollout that shared rules depend on.
 var Traits = rollout.Traits{

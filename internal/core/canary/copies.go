@@ -12,7 +12,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// InOtherNamespace stands for a canary that a request must not name.
+// InOtherNamespace is the placeholder for a canary that a request must not name. Plugins of all versions replace it in stored messages
+// for a user who may know the name, so it must not change.
 const InOtherNamespace = "a canary in another namespace"
 
 // Copies are the sources of one name in the namespaces of a cluster policy that lists that name in sharedSources.

@@ -12,6 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -171,7 +172,7 @@ func (m mount) check(watched bool) (stale bool, unverifiable string) {
 	rotatedAtStart := at.Equal(started) && !m.status.CreatedAt.Before(m.CreatedAt)
 	stale = at.After(started) || rotatedAtStart
 	if stale && m.mountedTwice && !watched {
-		return false, "the Pods mount it twice, so only the KICK controller can detect a rotation; see the KickRequest"
+		return false, textutil.JoinParts("the Pods mount it twice, so only the KICK controller can detect a rotation", "see the KickRequest")
 	}
 	return stale, unverifiable
 }
@@ -191,10 +192,11 @@ func (m mount) mismatch(podVersions []uint64) string {
 	case m.status == nil:
 		return ""
 	case m.status.Versions != podVersions[0]:
-		return "their SecretProviderClassPodStatuses show different versions; run kubectl kick restart to replace the Pods"
+		return textutil.JoinParts("their SecretProviderClassPodStatuses show different versions",
+			"run kubectl kick restart to replace the Pods")
 	case !started.IsZero() && m.status.CreatedAt.After(started):
-		return "the SecretProviderClassPodStatus of the Pod " + m.Name + " is newer than the Pod's container, so it does not show what " +
-			"the container read; run kubectl kick restart to replace the Pod"
+		return textutil.JoinParts("the SecretProviderClassPodStatus of the Pod "+m.Name+" is newer than the Pod's container, so it does "+
+			"not show what the container read", "run kubectl kick restart to replace the Pod")
 	default:
 		return ""
 	}

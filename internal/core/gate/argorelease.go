@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // checkArgoRelease blocks an Argo Rollout whose newest change belongs to a release. spec.restartAt cannot skip a ReplicaSet, so the
@@ -17,30 +18,32 @@ func checkArgoRelease(input Input) *Block {
 	}
 	source := changes.NewestFirst()[0]
 	block := &Block{Wait: requeststatus.ReleaseInProgress, RecheckAt: input.Now.Add(workloadRecheckInterval)}
-	block.Message = fmt.Sprintf("the change to %s is part of the Rollout's release %s, which began at %s; ",
-		source.DisplayName(), release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
+	var outlook, earlier string
 	switch {
 	case release.Failed:
 		block.Wait = requeststatus.ReleaseFailed
-		block.Message += fmt.Sprintf("that release has failed or was reverted, so the stable Pods keep the old value; release again, or "+
-			"restore the %s", source.Kind)
+		outlook = textutil.JoinParts("that release has failed or was reverted, so the stable Pods keep the old value",
+			"release again, or restore the "+string(source.Kind))
 	case release.StuckOn != "":
 		block.Wait = requeststatus.ReleaseFailed
-		block.Message += fmt.Sprintf("the release cannot continue, because Pod %s is not ready and has the old value; delete that Pod",
-			release.StuckOn)
+		outlook = textutil.JoinParts("the release cannot continue, because Pod "+release.StuckOn+" is not ready and has the old value",
+			"delete that Pod")
 	case release.Standby:
-		block.Message += "the Pods of earlier releases keep the old value until Argo Rollouts scales them down"
+		outlook = "the Pods of earlier releases keep the old value until Argo Rollouts scales them down"
 	default:
-		block.Message += "the stable Pods keep the old value until a promotion replaces them"
+		outlook = "the stable Pods keep the old value until a promotion replaces them"
 	}
 	if len(changes) > 1 {
-		block.Message += "; earlier changes wait too, because a restart delivers all changes together"
+		earlier = "earlier changes wait too, because a restart delivers all changes together"
 	}
-	block.Message += "; a later change to any of the Rollout's Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with " +
+	advice := "a later change to any of the Rollout's Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with " +
 		"the current values"
 	if blocked := input.Eviction.BlockedMessage(); release.Failed && blocked != "" {
-		block.Message += " once they can be evicted: " + blocked
+		advice += " once they can be evicted: " + blocked
 	}
+	state := fmt.Sprintf("the change to %s is part of the Rollout's release %s, which began at %s",
+		source.DisplayName(), release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
+	block.Message = textutil.JoinParts(state, outlook, earlier, advice)
 	return block
 }
 

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // checkCanaries blocks a workload until the canaries of its changes have passed.
@@ -17,8 +19,7 @@ func checkCanaries(input Input) *Block {
 	}
 	assignment := input.Canaries
 	if wait, reported := requeststatus.CanaryWait(input.ReportedGate); reported {
-		status := input.ReportedGate
-		return &Block{Wait: wait, Message: status.Message, Canary: status.Canary, CanaryUID: status.CanaryUID, Trial: status.Trial}
+		return reportedCanaryBlock(wait, input)
 	}
 	if len(assignment.WaitsFor) == 0 {
 		return nil
@@ -31,38 +32,61 @@ func checkCanaries(input Input) *Block {
 	source := assignment.Source.DisplayName()
 	block := &Block{Wait: requeststatus.AwaitingCanary, RecheckAt: input.Now.Add(workloadRecheckInterval), Canary: first.String()}
 	name := "the canary " + first.String()
-	why := "; it is the canary because " + first.Why()
+	why := "it is the canary because " + first.Why()
+	copied := ""
 	block.Trial = assignment.Trial()
 	if first.Namespace != input.Namespace { // The readers of this request may have no access to that namespace.
 		block.Canary = ""
 		block.CanaryUID = first.UID
 		name = canary.InOtherNamespace
-		why = ", which is copied between namespaces"
+		why = ""
+		copied = ", which is copied between namespaces"
 	}
 	switch {
 	case first.State == canary.CopyOutdated:
 		block.Wait = requeststatus.AwaitingCopy
-		block.Message = fmt.Sprintf("other namespaces have had the same content of %s, so %s has to try it first; waiting for a running "+
-			"workload in the policy's canaryNamespaces to use that content", source, name)
+		block.Message = textutil.JoinParts(
+			fmt.Sprintf("other namespaces have had the same content of %s, so %s has to try it first", source, name),
+			"waiting for a running workload in the policy's canaryNamespaces to use that content")
 	case first.CopyChangedAgain && assignment.Failed():
 		block.Wait = requeststatus.CanaryFailed
-		block.Message = fmt.Sprintf("%s in this namespace still has content that %s did not restart successfully with; the canary's own "+
-			"copy has changed since then, so update this copy too", source, name)
+		block.Message = textutil.JoinParts(
+			fmt.Sprintf("%s in this namespace still has content that %s did not restart successfully with", source, name),
+			"the canary's own copy has changed since then, so update this copy too")
 	case assignment.Failed():
 		block.Wait = requeststatus.CanaryFailed
-		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or "+
-			"let all workloads that wait for the canary restart anyway: %[3]s", name, source, proceedCommand(input))
+		block.OffersProceed = true
+		block.Message = textutil.JoinParts(fmt.Sprintf("%s failed after the change to %s, so this restart is blocked", name, source),
+			fmt.Sprintf("fix %s, fix the canary, or let all workloads that wait for the canary restart anyway: %s",
+				source, proceedCommand(input)))
 	case first.SupersededBy != "":
 		block.Wait = requeststatus.CanarySuperseded
-		block.Message = fmt.Sprintf("%s keeps changing before %s has finished its restart and soak time, so this restart cannot begin; "+
-			"change it less often, label it kick.dev/ignore=true, or shorten restart.canarySoak", supersedingSource(input, first), name)
+		block.Message = textutil.JoinParts(
+			fmt.Sprintf("%s keeps changing before %s has finished its restart and soak time, so this restart cannot begin",
+				supersedingSource(input, first), name),
+			"change it less often, label it kick.dev/ignore=true, or shorten restart.canarySoak")
 	case first.Crashing:
-		block.Message = fmt.Sprintf("waiting for %s, whose new Pods were down or blocked after the change to %s; "+
-			"fix %[2]s if it is the cause", name, source)
+		block.Message = textutil.JoinParts(
+			fmt.Sprintf("waiting for %s, whose new Pods were down or blocked after the change to %s", name, source),
+			"fix "+source+" if it is the cause")
 	default:
-		block.Message = fmt.Sprintf("waiting for %s to restart successfully with the change to %s%s", name, source, why)
+		block.Message = textutil.JoinParts(
+			fmt.Sprintf("waiting for %s to restart successfully with the change to %s%s", name, source, copied), why)
 	}
 	return block
+}
+
+// reportedCanaryBlock repeats the wait in the request's status. For a shared source, the status does not record whether the message offers
+// kubectl kick proceed or asks for an update of the copy.
+func reportedCanaryBlock(wait requeststatus.Wait, input Input) *Block {
+	status := input.ReportedGate
+	sharesChange := func(p policy.Policy) bool {
+		return slices.ContainsFunc(input.ChangesToDeliver.NewestFirst(), p.SharesSource)
+	}
+	return &Block{
+		Wait: wait, Message: status.Message, Canary: status.Canary, CanaryUID: status.CanaryUID, Trial: status.Trial,
+		OffersProceed: wait == requeststatus.CanaryFailed && !slices.ContainsFunc(input.Policy.Policies, sharesChange),
+	}
 }
 
 // proceedCommand names the failed canary if a decision on its request ends the wait, and otherwise the waiting workload.

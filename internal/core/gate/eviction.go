@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // checkEviction blocks an Argo Rollout if its controller would get stuck, or would leave no Pod serving. An override bypasses neither
@@ -21,8 +22,8 @@ func checkEviction(input Input) *Block {
 		block.Message = blocked
 	case downtime != "" && !input.Policy.AcceptsDowntime():
 		block.Wait = requeststatus.Downtime
-		block.Message = downtime + "; add replicas beyond maxUnavailable, " +
-			"or allow the downtime with restart.downtime: Accept in the workload's policies"
+		block.Message = textutil.JoinParts(downtime,
+			"add replicas beyond maxUnavailable, or allow the downtime with restart.downtime: Accept in the workload's policies")
 	default:
 		return nil
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Input holds the facts that the checks read.
@@ -99,6 +100,8 @@ type Block struct {
 	CanaryUID types.UID
 	// Trial is the ID with which a user can end the wait for a canary, empty for none.
 	Trial string
+	// OffersProceed is true if the message is known to have the kubectl kick proceed command that ends the wait.
+	OffersProceed bool
 }
 
 // CheckName is the name of a check of the gate.
@@ -186,8 +189,9 @@ func checkAfterOverride(gateCheck check, input Input) *Block {
 	block := gateCheck(input)
 	if block != nil {
 		block.Policies = blockingPolicies(gateCheck, input)
-		block.Message += "; the override does not bypass this wait, because a ClusterKickPolicy has overrideRight: Cluster; request the " +
-			"restart again as a user with the override permission on clusterkickpolicies"
+		block.Message = textutil.JoinParts(block.Message,
+			"the override does not bypass this wait, because a ClusterKickPolicy has overrideRight: Cluster",
+			"request the restart again as a user with the override permission on clusterkickpolicies")
 	}
 	return block
 }
@@ -210,7 +214,7 @@ func Evaluate(input Input) *Block {
 		}
 	}
 	if len(others) > 0 {
-		first.Message += "; the restart is also blocked by " + strings.Join(others, ", ")
+		first.Message = textutil.JoinParts(first.Message, "the restart is also blocked by "+strings.Join(others, ", "))
 	}
 	return first
 }
@@ -227,8 +231,8 @@ func checkSuspended(input Input) *Block {
 	}
 	return &Block{
 		Wait: requeststatus.PolicySuspended,
-		Message: fmt.Sprintf("%s that selects the workload is suspended: %s; the restart waits until you set spec.suspend to false",
-			which, strings.Join(suspendedPolicies, ", ")),
+		Message: textutil.JoinParts(which+" that selects the workload is suspended: "+strings.Join(suspendedPolicies, ", "),
+			"the restart waits until you set spec.suspend to false"),
 	}
 }
 
@@ -260,9 +264,8 @@ func checkMissingSources(input Input) *Block {
 	}
 	return &Block{
 		Wait: requeststatus.MissingSource,
-		Message: fmt.Sprintf("new Pods would not start without %s; the restart waits until you add what is missing, or mark the reference "+
-			"as optional",
-			strings.Join(input.MissingSources, ", ")),
+		Message: textutil.JoinParts("new Pods would not start without "+strings.Join(input.MissingSources, ", "),
+			"the restart waits until you add what is missing, or mark the reference as optional"),
 	}
 }
 

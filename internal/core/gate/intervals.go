@@ -54,12 +54,12 @@ func checkMinInterval(input Input) *Block {
 		return nil
 	}
 	block := blockUntil(requeststatus.MinInterval, until,
-		fmt.Sprintf("the last restart was at %s; waiting for the minimum interval of %s between restarts",
-			input.LastRestart.At.UTC().Format(time.RFC3339), interval))
+		textutil.JoinParts("the last restart was at "+input.LastRestart.At.UTC().Format(time.RFC3339),
+			fmt.Sprintf("waiting for the minimum interval of %s between restarts", interval)))
 	if interval > shortest {
-		block.Message += fmt.Sprintf("; frequent changes have lengthened the interval, and it ends early if the changes stop for %s; they "+
-			"are written by %s",
-			shortest, DescribeWriters(input.Writers, input.ChangesToDeliver.NewestFirst()))
+		block.Message = textutil.JoinParts(block.Message,
+			fmt.Sprintf("frequent changes have lengthened the interval, and it ends early if the changes stop for %s", shortest),
+			"they are written by "+DescribeWriters(input.Writers, input.ChangesToDeliver.NewestFirst()))
 		block.RecheckAt = timeutil.Earliest(until, input.LatestChangeAt.Add(shortest))
 	}
 	return block
@@ -88,9 +88,10 @@ func checkQuietPeriod(input Input) *Block {
 	if !input.Now.Before(until) {
 		return nil
 	}
-	return blockUntil(requeststatus.QuietPeriod, until,
-		fmt.Sprintf("waiting until there has been no further change for %s (the quiet period), so that related changes cause one restart; "+
-			"the wait lasts at most %s", period, maxWait))
+	return blockUntil(requeststatus.QuietPeriod, until, textutil.JoinParts(
+		fmt.Sprintf("waiting until there has been no further change for %s (the quiet period), so that related changes cause one restart",
+			period),
+		fmt.Sprintf("the wait lasts at most %s", maxWait)))
 }
 
 // blockUntil returns a block that ends by itself at the given time.

@@ -153,3 +153,38 @@ func TestWhyACheckAllowsTheRestart(t *testing.T) {
 		}
 	}
 }
+
+func failedCanaryInput(peer canary.Peer) gate.Input {
+	peer.ID = canary.ID{Namespace: "staging", Kind: v1alpha1.Deployment, Name: "web"}
+	peer.State = canary.Failed
+	return gate.Input{
+		Namespace: "shop", Stale: true, Policy: policyWith(func(p *policy.Policy) { p.Canaries = 1 }),
+		Canaries: canary.Assignment{WaitsFor: []canary.Peer{peer}, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}},
+	}
+}
+
+func TestAFailedCanaryHasTheWordsThatEarlierPluginsSearchFor(t *testing.T) {
+	message := gate.Evaluate(failedCanaryInput(canary.Peer{})).Message
+	for _, words := range []string{"a canary in another namespace", "secret/db", "kubectl kick proceed"} {
+		if !strings.Contains(message, words) {
+			t.Errorf("%q lacks %q", message, words)
+		}
+	}
+}
+
+func TestABlockSaysWhetherItOffersToProceed(t *testing.T) {
+	reported := failedCanaryInput(canary.Peer{})
+	reported.ReportedGate = &v1alpha1.Gate{Reason: v1alpha1.ReasonCanaryFailed}
+	for name, tc := range map[string]struct {
+		input gate.Input
+		want  bool
+	}{
+		"a failed canary":                      {failedCanaryInput(canary.Peer{}), true},
+		"a failed canary whose copy was fixed": {failedCanaryInput(canary.Peer{CopyChangedAgain: true}), false},
+		"a failed canary in the status":        {reported, true},
+	} {
+		if got := gate.Evaluate(tc.input).OffersProceed; got != tc.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

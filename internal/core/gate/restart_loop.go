@@ -8,6 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -95,10 +96,12 @@ func checkPollLoop(class sourceref.Source, cycles []restartCycle, input Input) *
 		return nil
 	}
 	until := input.ChangesToDeliver[class].Add(versionsStablePeriod)
-	return blockUntil(requeststatus.VersionsKeepChanging, until, fmt.Sprintf("the secret versions of "+
-		"%s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; "+
+	return blockUntil(requeststatus.VersionsKeepChanging, until, textutil.JoinParts(
+		fmt.Sprintf("the secret versions of %s changed again right after two restarts, so KICK stops restarting until they stay the "+
+			"same for %s", class.DisplayName(), versionsStablePeriod),
 		"if they change at every poll (dynamic secrets, or Vault objects without secretKey), fix the SecretProviderClass or remove "+
-		"secretsStoreCSI: Follow from the policy; kubectl kick restart still works", class.DisplayName(), versionsStablePeriod))
+			"secretsStoreCSI: Follow from the policy",
+		"kubectl kick restart still works"))
 }
 
 // checkWriteLoop detects a source that the restart itself changes, for example because the Pods write it at startup.
@@ -130,10 +133,10 @@ func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input)
 	writers := DescribeWriters(input.Writers, []sourceref.Source{source})
 	delayAsTest := func(delay time.Duration) *Block {
 		until := input.ChangesToDeliver[source].Add(delay + 2*jitter)
-		return blockUntil(requeststatus.MinInterval, until, fmt.Sprintf("a Secret or ConfigMap changed right after "+
-			"each of the last %d restarts, so KICK delays this restart a little to find out whether the restarts cause the changes; it is "+
-			"written by %s",
-			len(cycles), writers))
+		return blockUntil(requeststatus.MinInterval, until, textutil.JoinParts(
+			fmt.Sprintf("a Secret or ConfigMap changed right after each of the last %d restarts, so KICK delays this restart a little "+
+				"to find out whether the restarts cause the changes", len(cycles)),
+			"it is written by "+writers))
 	}
 	switch {
 	case len(cycles) < 2:
@@ -143,11 +146,12 @@ func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input)
 	case len(pauses) < requiredPauses:
 		return delayAsTest(min(shortestGap, maxBackoffInterval))
 	}
-	return &Block{Wait: requeststatus.RestartLoop, Message: fmt.Sprintf("%s changed right after each of the last %d restarts "+
-		"and never while KICK waited, so the restarts cause the changes and KICK has stopped restarting; it is written by %s; "+
-		"stop the Pods from writing it at startup, or label it kick.dev/ignore=true; KICK restarts again after a later change to "+
-		"any of the workload's Secrets or ConfigMaps, or when you run kubectl kick restart",
-		source.DisplayName(), len(cycles), writers)}
+	return &Block{Wait: requeststatus.RestartLoop, Message: textutil.JoinParts(
+		fmt.Sprintf("%s changed right after each of the last %d restarts and never while KICK waited, so the restarts cause the "+
+			"changes and KICK has stopped restarting", source.DisplayName(), len(cycles)),
+		"it is written by "+writers,
+		"stop the Pods from writing it at startup, or label it kick.dev/ignore=true",
+		"KICK restarts again after a later change to any of the workload's Secrets or ConfigMaps, or when you run kubectl kick restart")}
 }
 
 // changesIndependently reports whether the source changes on its own schedule: the time between two changes varies less than half as much

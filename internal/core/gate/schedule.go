@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -19,8 +20,8 @@ func outsideSchedule(input Input) *Block {
 		if p.Schedule.Invalid() {
 			return &Block{
 				Wait: requeststatus.ScheduleInvalid,
-				Message: fmt.Sprintf("the schedule of policy %s is invalid and blocks all restarts; see the policy's status for the error",
-					p.Name),
+				Message: textutil.JoinParts("the schedule of policy "+p.Name+" is invalid and blocks all restarts",
+					"see the policy's status for the error"),
 			}
 		}
 		schedules = append(schedules, p.Schedule)
@@ -30,32 +31,31 @@ func outsideSchedule(input Input) *Block {
 		return nil
 	}
 	block := &Block{Wait: requeststatus.OutsideSchedule}
-	names := strings.Join(closed.Names(), ", ")
+	waiting := "waiting for the schedule of policy " + strings.Join(closed.Names(), ", ")
 	opening := schedule.NextCommonOpening(schedules, input.Now)
 	switch {
 	case opening.Never:
 		block.Wait = requeststatus.NeverOpens
-		block.Message = whyNeverOpen(input) + " within the next 366 days; change the windows, or run kubectl kick restart --override"
+		block.Message = textutil.JoinParts(whyNeverOpen(input)+" within the next 366 days",
+			"change the windows, or run kubectl kick restart --override")
 		for _, s := range schedules { // A window with dates may begin or end later than that.
 			block.RecheckAt = timeutil.Earliest(block.RecheckAt, s.NextDate(input.Now))
 		}
 	case opening.Found:
 		block.OpensAt = opening.At.Format(time.RFC3339)
 		block.RecheckAt = opening.At
-		which := ", which opens"
+		block.Message = waiting + ", which opens at " + block.OpensAt
 		opensEarlier := func(p policy.Policy) bool { return p.Schedule.NextOpening(input.Now).At.Before(opening.At) }
 		if len(schedules) > 1 && slices.ContainsFunc(closed.Policies, opensEarlier) {
-			which = "; all schedules that apply to the workload are open"
+			block.Message = textutil.JoinParts(waiting, "all schedules that apply to the workload are open at "+block.OpensAt)
 		}
-		block.Message = fmt.Sprintf("waiting for the schedule of policy %s%s at %s", names, which, block.OpensAt)
 	default: // The search used up its budget.
 		block.RecheckAt = opening.At
-		block.Message = fmt.Sprintf("waiting for the schedule of policy %s; KICK has not found the next open window yet and "+
-			"keeps searching", names)
+		block.Message = textutil.JoinParts(waiting, "KICK has not found the next open window yet and keeps searching")
 	}
 	for _, p := range closed.Policies {
 		if freeze := p.Schedule.DescribeFreeze(input.Now); freeze != "" {
-			block.Message = fmt.Sprintf("%s is %s; %s", p.DisplayName(), freeze, block.Message)
+			block.Message = textutil.JoinParts(p.DisplayName()+" is "+freeze, block.Message)
 		}
 	}
 	return block

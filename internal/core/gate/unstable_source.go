@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // checkUnstableSources blocks a restart after which the Pods would soon be stale again. That is the case if each of its changes is part
@@ -64,15 +65,16 @@ func checkRevertedSource(source sourceref.Source, input Input) *Block {
 func RevertBlock(secret sourceref.Source, revert sourcerecord.Revert) *Block {
 	switch until := revert.At.Add(sourcerecord.CSIResyncPeriod); {
 	case revert.Flapping:
-		return blockUntil(requeststatus.PodsDisagree, until, fmt.Sprintf("%s keeps alternating between values, "+
-			"because the Pods that mount its SecretProviderClass have different versions and the Secrets Store CSI driver syncs the "+
-			"Secret from each Pod; KICK does not restart for this Secret until one value has lasted %s; restart the workloads with the "+
-			"oldest of those Pods, or enable rotation in the driver", secret.DisplayName(), sourcerecord.CSIResyncPeriod))
+		return blockUntil(requeststatus.PodsDisagree, until, textutil.JoinParts(
+			secret.DisplayName()+" keeps alternating between values, because the Pods that mount its SecretProviderClass have different "+
+				"versions and the Secrets Store CSI driver syncs the Secret from each Pod",
+			fmt.Sprintf("KICK does not restart for this Secret until one value has lasted %s", sourcerecord.CSIResyncPeriod),
+			"restart the workloads with the oldest of those Pods, or enable rotation in the driver"))
 	case revert.ToOlderContent:
-		return blockUntil(requeststatus.QuietPeriod, until, fmt.Sprintf("%s is back at an earlier value, which the "+
-			"Secrets Store CSI driver may have synced from a Pod that has not rotated yet; KICK restarts the workload if this value "+
-			"lasts %s",
-			secret.DisplayName(), sourcerecord.CSIResyncPeriod))
+		return blockUntil(requeststatus.QuietPeriod, until, textutil.JoinParts(
+			secret.DisplayName()+" is back at an earlier value, which the Secrets Store CSI driver may have synced from a Pod that has "+
+				"not rotated yet",
+			fmt.Sprintf("KICK restarts the workload if this value lasts %s", sourcerecord.CSIResyncPeriod)))
 	default:
 		return nil
 	}

@@ -157,7 +157,7 @@ func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) s
 	message := fmt.Sprintf("waiting for other restarts to finish: the %s is reached, and at the last check it was held by %s",
 		name, strings.Join(holders, ", and by "))
 	if u.BlockedByStalled(claim) && limit.HowToRaise != "" {
-		message += ", all stalled; " + limit.HowToRaise
+		message = textutil.JoinParts(message+", all stalled", limit.HowToRaise)
 	}
 	return message
 }

@@ -2,7 +2,6 @@ package gitops
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Keys by which Argo CD marks what it deploys (argoproj/argo-cd, common/common.go).
@@ -199,7 +199,8 @@ func (d Destination) describeRemote() string {
 	if cluster == "" {
 		return "another cluster, which its spec.destination does not name"
 	}
-	return fmt.Sprintf("another cluster, %s; if that is this cluster, add it to KICK's flag --argocd-local-destinations", cluster)
+	return textutil.JoinParts("another cluster, "+textutil.OnePart(cluster),
+		"if that is this cluster, add it to KICK's flag --argocd-local-destinations")
 }
 
 // sameInstallation compares installation ids strictly, even if one side has none. A workload that Argo CD has only labelled has no id to

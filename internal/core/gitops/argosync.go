@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // CheckActive blocks while the status of the Application is meaningless: the Application is being deleted, or its reconciliation is
@@ -14,8 +15,9 @@ func (a *Application) CheckActive() *Block {
 	case a.Deleting:
 		return newBlock(requeststatus.OwnerDeleting, a.String()+" is being deleted")
 	case a.SkipReconcile:
-		return newBlock(requeststatus.OwnerSuspended, a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile "+
-			"it; remove the annotation to let the restart run")
+		return newBlock(requeststatus.OwnerSuspended, textutil.JoinParts(
+			a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile it",
+			"remove the annotation to let the restart run"))
 	default:
 		return nil
 	}
@@ -40,7 +42,8 @@ func (a argoOwner) CheckSynced() *Block {
 	case a.Sync.SpecChanged:
 		return newBlock(requeststatus.SyncInProgress, a.String()+" has changed, and Argo CD has not refreshed its sync status yet")
 	case a.Sync.Status != statusSynced && !a.onlyNeedsPruning():
-		return newBlock(requeststatus.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.describeDiff(a.workload))
+		return newBlock(requeststatus.OutOfSync,
+			textutil.JoinParts(a.String()+" is "+a.Sync.Status+a.conditions(), a.describeDiff(a.workload)))
 	default:
 		return nil
 	}
@@ -64,9 +67,10 @@ func (o *Operation) progress(w Workload) string {
 	waitsForWorkload := fmt.Sprintf("waiting for healthy state of %s/%s/%s", w.Kind.GroupVersion().Group, w.Kind, w.Name)
 	switch {
 	case o.Message == waitsForWorkload, strings.HasPrefix(o.Message, waitsForWorkload+" and "):
-		return ": " + o.Message + "; terminate the operation if the workload needs this restart to become healthy"
+		return textutil.JoinParts(": "+textutil.OnePart(o.Message),
+			"terminate the operation if the workload needs this restart to become healthy")
 	case strings.HasPrefix(o.Message, "waiting for "), o.Message == "Sync operation blocked by sync window":
-		return ": " + o.Message
+		return ": " + textutil.OnePart(o.Message)
 	default:
 		return ""
 	}
@@ -82,29 +86,29 @@ func (a *Application) conditions() string {
 
 // describeDiff explains what is out of sync, and who has to do something about it.
 func (a *Application) describeDiff(w Workload) string {
-	var text strings.Builder
+	var parts []string
 	if a.OutOfSyncCount > 0 {
-		fmt.Fprintf(&text, "; objects that differ: %d", a.OutOfSyncCount)
+		parts = append(parts, fmt.Sprintf("objects that differ: %d", a.OutOfSyncCount))
 	}
 	if a.PrunableCount > 0 {
-		fmt.Fprintf(&text, "; objects to be pruned: %d", a.PrunableCount)
+		parts = append(parts, fmt.Sprintf("objects to be pruned: %d", a.PrunableCount))
 	}
 	if listed := a.inventoryEntry(w.ID()); listed != nil && listed.Status == statusSynced {
-		text.WriteString("; the workload itself is Synced")
+		parts = append(parts, "the workload itself is Synced")
 	} else if listed != nil && a.Sync.LastSyncPhase == "Succeeded" {
-		text.WriteString("; the workload differs although this revision was synced, and kubectl kick doctor shows whether the " +
+		parts = append(parts, "the workload differs although this revision was synced, and kubectl kick doctor shows whether the "+
 			"restartedAt annotation is the cause")
 	}
 	switch {
 	case a.Sync.RolledBack && !a.AutoSync:
-		text.WriteString("; the Application was rolled back, and a sync would undo that: revert the change in Git, or restart the Pods " +
+		parts = append(parts, "the Application was rolled back, and a sync would undo that: revert the change in Git, or restart the Pods "+
 			"with the rolled-back values now with kubectl kick restart --override")
 	case !a.AutoSync:
-		text.WriteString("; automated sync is off, so you or its ApplicationSet have to sync the Application")
+		parts = append(parts, "automated sync is off, so you or its ApplicationSet have to sync the Application")
 	case a.Sync.LastSyncPhase == "Succeeded" && !a.SelfHeal:
-		text.WriteString("; Argo CD has already synced this revision and selfHeal is off, so sync the Application manually")
+		parts = append(parts, "Argo CD has already synced this revision and selfHeal is off, so sync the Application manually")
 	case a.Sync.LastSyncPhase != "" && a.Sync.LastSyncPhase != "Succeeded":
-		text.WriteString("; the last sync of this revision failed, and Argo CD does not retry it: fix the cause and sync again")
+		parts = append(parts, "the last sync of this revision failed, and Argo CD does not retry it: fix the cause and sync again")
 	}
-	return text.String()
+	return textutil.JoinParts(parts...)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // The kinds of sync windows. Any other value is neither and has no effect.
@@ -73,7 +74,7 @@ func (p *ControlPlane) evaluate(project *Project, a *Application, now time.Time,
 			parsed, err := written.parse()
 			if err != nil {
 				return newBlock(requeststatus.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be parsed: %s",
-					a.ControllerNamespace, source.Name, err))
+					a.ControllerNamespace, source.Name, textutil.OnePart(err.Error())))
 			}
 			matching = append(matching, parsed)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // The kinds of Flux that own workloads.
@@ -122,7 +123,8 @@ func (o *FluxObject) CheckActive() *Block {
 	case o.Deleting:
 		return newBlock(requeststatus.OwnerDeleting, o.String()+" is being deleted")
 	case o.Suspended:
-		return newBlock(requeststatus.OwnerSuspended, o.String()+" is suspended (spec.suspend); resume it to let the restart run")
+		return newBlock(requeststatus.OwnerSuspended,
+			textutil.JoinParts(o.String()+" is suspended (spec.suspend)", "resume it to let the restart run"))
 	default:
 		return nil
 	}
@@ -135,7 +137,7 @@ func (o *FluxObject) CheckSynced() *Block {
 	case o.ReconcileRequested:
 		return newBlock(requeststatus.SyncInProgress, o.String()+" has a pending reconcile request")
 	case o.Stalled.isTrue():
-		return newBlock(requeststatus.OutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
+		return newBlock(requeststatus.OutOfSync, textutil.JoinParts(o.String()+" is stalled: "+o.Stalled.Reason, o.retryHint()))
 	case o.applied():
 		return nil
 	case o.failed() && o.Ready.Reason == healthCheckCanceled:
@@ -181,7 +183,7 @@ func (o *FluxObject) retryHint() string {
 	if o.Stalled.Reason != retriesExceeded {
 		return ""
 	}
-	return fmt.Sprintf("; to retry, run flux reconcile helmrelease %s --namespace %s --reset", o.Name, o.Namespace)
+	return fmt.Sprintf("to retry, run flux reconcile helmrelease %s --namespace %s --reset", o.Name, o.Namespace)
 }
 
 // cause returns the reason, and names the dependency if Flux waits for one.
@@ -189,7 +191,7 @@ func (c Condition) cause() string {
 	if c.Reason != DependencyNotReady || c.Message == "" {
 		return c.Reason
 	}
-	return fmt.Sprintf("%s (%s)", c.Reason, c.Message)
+	return fmt.Sprintf("%s (%s)", c.Reason, textutil.OnePart(c.Message))
 }
 
 // FluxOwnersFromLabels are the objects that the labels of a workload name as its owners. They have only a kind, a namespace and a name.

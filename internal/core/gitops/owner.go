@@ -8,6 +8,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Owner is the one object that deploys a workload.
@@ -115,7 +116,7 @@ func (f *Facts) whyOwnerUnknown(provider v1alpha1.GitOpsProvider) string {
 		reasons = []string{"it has no tracking label or annotation"}
 	}
 	return "the policy's gitOps.provider makes the restart wait, but KICK cannot find the GitOps object that manages the " +
-		"workload: " + strings.Join(reasons, "; ")
+		"workload: " + textutil.JoinParts(reasons...)
 }
 
 // argoClaims explains why the Applications that claim the workload do not own it.

@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -60,10 +61,10 @@ func (r Release) Check(input Input) *Block {
 	}
 	if last := len(r.Revisions) - 1; r.running(last, input) && !r.applied(last) {
 		end := r.Newest().WrittenAt.Add(input.Deadline)
-		return &Block{requeststatus.HelmInProgress, fmt.Sprintf(
-			"Helm is %s the release %s (revision %d) and has not applied its manifests yet, so the restart waits; if Helm hangs, KICK "+
-				"treats the revision as failed at %s",
-			pendingActions[r.Newest().Status], r.ID, r.Newest().Number, end.UTC().Format(time.RFC3339)), end}
+		return &Block{requeststatus.HelmInProgress, textutil.JoinParts(
+			fmt.Sprintf("Helm is %s the release %s (revision %d) and has not applied its manifests yet, so the restart waits",
+				pendingActions[r.Newest().Status], r.ID, r.Newest().Number),
+			"if Helm hangs, KICK treats the revision as failed at "+end.UTC().Format(time.RFC3339)), end}
 	}
 	for _, source := range input.ChangesToDeliver.NewestFirst() {
 		failed := r.failedRevisionOf(source, input)
@@ -274,9 +275,11 @@ func (r Release) failedRevisionMessage(source sourceref.Source, failed *Revision
 	if failed.Pending() {
 		outcome = "was never finished"
 	}
-	return fmt.Sprintf("the change to %s is part of revision %d of the Helm release %s, which %s; a restart would run the old code "+
-		"with the new settings, so KICK waits; upgrade the release again, restore the %s, or run kubectl kick restart",
-		source.DisplayName(), failed.Number, r.ID, outcome, source.Kind)
+	return textutil.JoinParts(
+		fmt.Sprintf("the change to %s is part of revision %d of the Helm release %s, which %s",
+			source.DisplayName(), failed.Number, r.ID, outcome),
+		"a restart would run the old code with the new settings, so KICK waits",
+		fmt.Sprintf("upgrade the release again, restore the %s, or run kubectl kick restart", source.Kind))
 }
 
 // checkReadErrors waits until the API server answers, and then briefly for a record that is malformed or forbidden.
@@ -285,8 +288,10 @@ func (r Release) checkReadErrors(needed []Revision, now time.Time) *Block {
 		if revision.Record == nil || revision.Record.ReadError == "" {
 			continue
 		}
-		waitsUntil := fmt.Sprintf("KICK cannot read the record of revision %d of the Helm release %s: %s; "+
-			"the restart waits for that revision until ", revision.Number, r.ID, revision.Record.ReadError)
+		waitsUntil := textutil.JoinParts(
+			fmt.Sprintf("KICK cannot read the record of revision %d of the Helm release %s: %s",
+				revision.Number, r.ID, textutil.OnePart(revision.Record.ReadError)),
+			"the restart waits for that revision until ")
 		if revision.Record.Unanswered {
 			return &Block{requeststatus.HelmInProgress, waitsUntil + "a read succeeds", now.Add(RetryAfter)}
 		}

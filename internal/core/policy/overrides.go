@@ -12,9 +12,6 @@ import (
 // Setting is a field of a policy's spec with its value.
 type Setting struct{ Field, Value string }
 
-// SuspensionHasNoEffect begins the message of a suspended policy's conditions if other policies restart its workloads.
-const SuspensionHasNoEffect = "spec.suspend has no effect on "
-
 // StopRestartsHint says what stops the restarts that the suspension of a KickPolicy does not stop.
 const StopRestartsHint = "suspend the other policy too, or replace spec.suspend with a Deny window in spec.schedule.windows"
 

@@ -206,12 +206,13 @@ func (p Policy) SelectsWorkload(workload Workload) bool {
 	return !p.HonorsAnnotations() || len(p.For(workload).triggers) > 0
 }
 
-// NothingSelectedMessage says why the policy selects nothing although its workloadSelector matches. anyMatched is true if
+// NothingSelected says why the policy selects nothing although its workloadSelector matches. anyMatched is true if
 // MatchesKindAndLabels is true for some workload.
-func (p Policy) NothingSelectedMessage(anyMatched bool) string {
+func (p Policy) NothingSelected(anyMatched bool) SelectorResult {
 	if anyMatched {
-		return "spec.discovery.honor: selects nothing, because none of the matching workloads has an annotation that enables restarts " +
-			"for the listed tools"
+		return newSelectorResult(v1alpha1.ReasonNothingSelected, "spec.discovery.honor",
+			"selects nothing, because none of the matching workloads has an annotation that enables restarts for the listed tools")
 	}
-	return fmt.Sprintf("spec.discovery.kinds: selects nothing, because no matching workload has one of the kinds %s", p.kinds)
+	return newSelectorResult(v1alpha1.ReasonNothingSelected, "spec.discovery.kinds",
+		fmt.Sprintf("selects nothing, because no matching workload has one of the kinds %s", p.kinds))
 }

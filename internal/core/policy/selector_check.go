@@ -26,13 +26,17 @@ type SelectorCandidate struct {
 // selector with a typo is valid, so the message lists similar labels that reveal the mistake.
 type SelectorResult struct {
 	Reason, Message string
+	// path is the field that the result is about.
+	path string
+}
+
+func newSelectorResult(reason, path, finding string) SelectorResult {
+	return SelectorResult{Reason: reason, Message: path + ": " + finding, path: path}
 }
 
 // NoNamespaceSelected is the result for a cluster policy that applies nowhere.
-var NoNamespaceSelected = SelectorResult{
-	v1alpha1.ReasonNothingSelected,
-	"spec.namespaceSelector: selects no namespace; kubectl get namespaces --show-labels lists their labels",
-}
+var NoNamespaceSelected = newSelectorResult(v1alpha1.ReasonNothingSelected, "spec.namespaceSelector",
+	"selects no namespace; kubectl get namespaces --show-labels lists their labels")
 
 // NoDiscoveryMessage says what a cluster policy without discovery does. AddDiscoveryHint says how to make it manage workloads.
 const (
@@ -48,13 +52,12 @@ func (r SelectorResult) Matches() bool {
 
 // Redacted returns the result without the names and labels of objects, for users who may have no permission to read those objects.
 func (r SelectorResult) Redacted() SelectorResult {
-	path, _, _ := strings.Cut(r.Message, ": ")
 	const hint = "; for details, run kubectl kick preview -f with the policy's file"
 	switch r.Reason {
 	case v1alpha1.ReasonNothingSelected:
-		r.Message = path + ": selects nothing" + hint
+		r.Message = r.path + ": selects nothing" + hint
 	case v1alpha1.ReasonPodLabelsOnly:
-		r.Message = path + ": misses workloads whose Pod labels it matches, because KICK checks only a workload's own metadata.labels"
+		r.Message = r.path + ": misses workloads whose Pod labels it matches, because KICK checks only a workload's own metadata.labels"
 		r.Message += hint
 	}
 	return r
@@ -62,10 +65,10 @@ func (r SelectorResult) Redacted() SelectorResult {
 
 // CheckWorkloadSelector compares a workload selector with the workloads that it could select.
 func CheckWorkloadSelector(labelSelector *metav1.LabelSelector, candidates []SelectorCandidate) SelectorResult {
-	const path = "spec.discovery.workloadSelector: "
+	const path = "spec.discovery.workloadSelector"
 	selector, err := metav1.LabelSelectorAsSelector(labelSelector)
 	if err != nil {
-		return SelectorResult{v1alpha1.ReasonSelectorInvalid, path + err.Error()}
+		return newSelectorResult(v1alpha1.ReasonSelectorInvalid, path, err.Error())
 	}
 	var missed, matchedByPodLabels []SelectorCandidate
 	for _, candidate := range candidates {
@@ -80,8 +83,8 @@ func CheckWorkloadSelector(labelSelector *metav1.LabelSelector, candidates []Sel
 	}
 	switch {
 	case len(candidates) == 0:
-		message := path + "selects nothing, because there is no Deployment, StatefulSet or DaemonSet yet"
-		return SelectorResult{v1alpha1.ReasonNoWorkloads, message}
+		return newSelectorResult(v1alpha1.ReasonNoWorkloads, path,
+			"selects nothing, because there is no Deployment, StatefulSet or DaemonSet yet")
 	case len(matchedByPodLabels) > 0:
 		reason := v1alpha1.ReasonPodLabelsOnly
 		result := "misses workloads"
@@ -89,15 +92,15 @@ func CheckWorkloadSelector(labelSelector *metav1.LabelSelector, candidates []Sel
 			reason = v1alpha1.ReasonNothingSelected
 			result = "selects no workload"
 		}
-		return SelectorResult{reason, fmt.Sprintf("%s%s %s: it matches the Pod labels of %s, but KICK checks only a workload's own "+
-			"metadata.labels; %s",
-			path, truncatedSelector(selector), result,
-			FirstAndCount(candidateNames(matchedByPodLabels)), existingLabelsHint(selector, matchedByPodLabels))}
+		return newSelectorResult(reason, path, fmt.Sprintf(
+			"%s %s: it matches the Pod labels of %s, but KICK checks only a workload's own metadata.labels; %s",
+			truncatedSelector(selector), result,
+			FirstAndCount(candidateNames(matchedByPodLabels)), existingLabelsHint(selector, matchedByPodLabels)))
 	case len(missed) == len(candidates):
-		message := path + truncatedSelector(selector) + " selects no workload; " + existingLabelsHint(selector, missed)
-		return SelectorResult{v1alpha1.ReasonNothingSelected, message}
+		return newSelectorResult(v1alpha1.ReasonNothingSelected, path,
+			truncatedSelector(selector)+" selects no workload; "+existingLabelsHint(selector, missed))
 	default:
-		return SelectorResult{v1alpha1.ReasonMatched, path + "selects at least one workload"}
+		return newSelectorResult(v1alpha1.ReasonMatched, path, "selects at least one workload")
 	}
 }
 
@@ -115,9 +118,9 @@ func CheckDependencySelector(labelSelector *metav1.LabelSelector, sources []labe
 		}
 		keys = slices.AppendSeq(keys, maps.Keys(source))
 	}
-	return SelectorResult{v1alpha1.ReasonNothingSelected, fmt.Sprintf(
-		"spec.discovery.dependencySelector: %s selects none of the Secrets and ConfigMaps that the workloads use; their label keys: %s",
-		truncatedSelector(selector), mostSimilarLabels(selector, keys))}, true
+	return newSelectorResult(v1alpha1.ReasonNothingSelected, "spec.discovery.dependencySelector", fmt.Sprintf(
+		"%s selects none of the Secrets and ConfigMaps that the workloads use; their label keys: %s",
+		truncatedSelector(selector), mostSimilarLabels(selector, keys))), true
 }
 
 // truncatedSelector shortens the text of a selector, which may be too long for the message of a condition.

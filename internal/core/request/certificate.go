@@ -40,7 +40,8 @@ func (d decision) withCertificateWarning(step Step) Step {
 	status.Certificate.WarnedAt = cmp.Or(status.Certificate.WarnedAt, new(metav1.NewMicroTime(d.now)))
 	ready := status.Ready()
 	warning := d.certificateMessage() + risk
-	message := textutil.Truncate(ready.Message, maxMessage-len(warning)) + warning
+	added := len(textutil.JoinParts(ready.Message, warning)) - len(ready.Message)
+	message := textutil.JoinParts(textutil.Truncate(ready.Message, maxMessage-added), warning)
 	d.setState(status, status.Phase, ready.Reason, message)
 	if status.Gate != nil {
 		status.Gate.Message = message
@@ -72,7 +73,8 @@ func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk strin
 	case !opensAt.IsZero() && opensAt.Before(expiresAt):
 		return time.Time{}, ""
 	case gate.Reason == v1alpha1.ReasonOutsideSchedule, gate.Reason == v1alpha1.ReasonNeverOpens:
-		return time.Time{}, ", before the schedule opens; set schedule.expiry in the policy, or run kubectl kick restart --override"
+		return time.Time{}, textutil.JoinParts(", before the schedule opens",
+			"set schedule.expiry in the policy, or run kubectl kick restart --override")
 	case !opensAt.IsZero():
 		return time.Time{}, needsRestart
 	default:
@@ -80,9 +82,9 @@ func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk strin
 	}
 }
 
-// certificateMessage continues a message with the running certificate.
+// certificateMessage names the running certificate.
 func (d decision) certificateMessage() string {
 	running := d.Certificate
-	return fmt.Sprintf("; the Pods use a certificate from %s that expires at %s",
+	return fmt.Sprintf("the Pods use a certificate from %s that expires at %s",
 		textutil.ObjectName(running.Kind, running.Name), running.EndsAt.UTC().Format(time.RFC3339))
 }

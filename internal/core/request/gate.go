@@ -134,15 +134,15 @@ func (r restart) waitAtGate(block *gate.Block, input gate.Input) Step {
 	message := block.Message
 	overrideIgnored := r.requestsOverride() && !r.override
 	if block.Overridable && overrideIgnored {
-		message += "; spec.manual.override is ignored, because KICK runs without the webhook that checks the permission to override"
+		message = textutil.JoinParts(message,
+			"spec.manual.override is ignored, because KICK runs without the webhook that checks the permission to override")
 	}
 	if block.ForCertificate {
-		message += r.certificateMessage() + ", so schedule.expiry lets the restart bypass the schedule at " + block.OpensAt
+		message = textutil.JoinParts(message,
+			r.certificateMessage()+", so schedule.expiry lets the restart bypass the schedule at "+block.OpensAt)
 	}
-	if advice := r.emergencyAdvice(block); advice != "" {
-		message += "; " + advice
-	}
-	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt}
+	message = textutil.JoinParts(message, r.emergencyAdvice(block))
+	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt, Block: block}
 	step.Status.Gate = &v1alpha1.Gate{
 		Reason: block.Reason, Message: textutil.Truncate(message, maxMessage), RequeueAt: block.OpensAt, EndsAt: block.EndsAt,
 		Policies: block.Policies, Canary: block.Canary, CanaryUID: block.CanaryUID, Trial: block.Trial, Overridable: block.Overridable,

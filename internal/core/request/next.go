@@ -55,6 +55,8 @@ type Step struct {
 	CheckedScopes freshness.Scopes
 	// Claim lists the concurrency limits that the restart counts against. It is valid for NeedConcurrency too.
 	Claim gate.ConcurrencyClaim
+	// Block is the block of the gate that the message in Status describes, nil for none.
+	Block *gate.Block
 	// AwaitedCanaries are the canaries that the request waits for.
 	AwaitedCanaries []canary.Peer
 	// SkippedCanaries are the awaited canaries in whose trials the request's spec.proceed is to be stored.
@@ -151,7 +153,8 @@ func (d decision) act() Step {
 		return d.followRollout()
 	case assess.PausedDuringRestart:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused,
-			"the Deployment is paused in the middle of the restart; run kubectl rollout resume to let the restart continue")
+			textutil.JoinParts("the Deployment is paused in the middle of the restart",
+				"run kubectl rollout resume to let the restart continue"))
 	case assess.AwaitingReplacement:
 		return d.awaitReplacement()
 	case assess.EvictionsFailing:
@@ -159,10 +162,9 @@ func (d decision) act() Step {
 	case assess.Stuck:
 		return d.failStuckRollout()
 	case assess.StampRemoved:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping,
-			fmt.Sprintf(stampRemovedFormat, removalMessage(d.facts), removalCause(d.facts, d.Restart.Stamp)))
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, d.stampRemovedMessage())
 	case assess.RolledBack:
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack, fmt.Sprintf(rolledBackFormat, removalCause(d.facts, d.Restart.Stamp)))
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack, d.rolledBackMessage())
 	}
 	panic(fmt.Sprintf("the situation %d has no action", d.Situation))
 }
@@ -220,6 +222,8 @@ func (d decision) endUpToDate() Step {
 	}
 	step := d.end(phase, reason, d.message())
 	step.ImmutableWarning = review.ImmutableWarning(d.Unverified)
+	checkedPods := len(d.RequiredChanges) > 0 && step.Status.Ready().Reason != v1alpha1.ReasonWithdrawn
+	step.Status.ImmutableSourceRecreated = checkedPods && len(d.Unverified.ImmutableRecreated) > 0
 	return step
 }
 
@@ -232,9 +236,13 @@ func (d decision) interrupt() Step {
 	var step Step
 	switch gateMessage := attempt.Status.Ready().Message; {
 	case d.MayFixPods && d.Crashing:
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(fixWaitingFormat, gateMessage))
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing,
+			textutil.JoinParts(podsCrashing, "a newer change may fix them, but its restart has to wait: "+gateMessage))
+		step.Block = attempt.Block
 	case d.MayFixPods && meta.IsStatusConditionTrue(attempt.Status.Conditions, v1alpha1.ConditionStalled):
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(fixBlockedFormat, gateMessage))
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked,
+			textutil.JoinParts("a new Pod is not becoming ready", "a newer change may fix it, but its restart is blocked: "+gateMessage))
+		step.Block = attempt.Block
 	default:
 		step = d.followRollout()
 	}
@@ -248,7 +256,7 @@ func (d decision) followRollout() Step {
 	case d.Soak.Pending():
 		return d.soak()
 	case d.Crashing && d.Blocker.StillDown == "":
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(podsCrashingFormat, rolloutMessage(d.facts)))
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, podsCrashingMessage(d.facts))
 	case d.Blocker != progress.Blocker{}:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.blockerMessage())
 	case d.Progress.Tracked:
@@ -267,11 +275,11 @@ func (d decision) soak() Step {
 	}
 	message := "this workload is a canary, so its new Pods have to " + goal + " before other workloads restart"
 	if d.facts.Policy.Canaries() == 0 && d.facts.HasCanaryLabel {
-		message = fmt.Sprintf("this workload has the label %s, so its new Pods have to %s; other workloads wait for it only if their "+
-			"policy sets restart.canary", v1alpha1.CanaryLabel, goal)
+		message = textutil.JoinParts(fmt.Sprintf("this workload has the label %s, so its new Pods have to %s", v1alpha1.CanaryLabel, goal),
+			"other workloads wait for it only if their policy sets restart.canary")
 	}
 	if pod := d.Soak.RestartedPod; pod != "" {
-		message += "; a container of Pod " + pod + " has restarted, so the soak time starts again"
+		message = textutil.JoinParts(message, "a container of Pod "+pod+" has restarted, so the soak time starts again")
 	}
 	phase := v1alpha1.PhaseExecuting
 	if d.Stamp != assess.OnTemplate || !d.Stage.Executing() {
@@ -279,9 +287,9 @@ func (d decision) soak() Step {
 	}
 	switch {
 	case d.facts.Rollout.OnDelete && d.Soak.OverduePodTerminating:
-		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakCannotStartFormat, d.Soak.OverduePod))
+		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, soakCannotStartMessage(d.Soak.OverduePod))
 	case d.facts.Rollout.OnDelete && d.Soak.OverduePod != "": // No deadline ends such a restart.
-		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakOverdueFormat, d.Soak.OverduePod, goal))
+		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.Soak.OverduePod, goal))
 	case phase == v1alpha1.PhaseWaitingForRollout:
 		return d.wait(phase, v1alpha1.ReasonRolloutInProgress, message)
 	case d.Soak.RestartedPod != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:
@@ -320,14 +328,14 @@ func (d decision) awaitOtherRollout() Step {
 // awaitResume waits for somebody to resume a paused Deployment. KICK never restarts a paused Deployment.
 func (d decision) awaitResume() Step {
 	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused,
-		"the Deployment is paused; after kubectl rollout resume, KICK restarts it if its Pods are still stale")
+		textutil.JoinParts("the Deployment is paused", "after kubectl rollout resume, KICK restarts it if its Pods are still stale"))
 	step.Status.Progress = nil
 	return d.withCertificateWarning(step)
 }
 
 func (d decision) awaitReplacement() Step {
 	if d.OverduePod != "" {
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(soakOverdueFormat, d.OverduePod, "become ready"))
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.OverduePod, "become ready"))
 	}
 	message := "KICK has set the restartedAt annotation, but the update strategy is OnDelete: delete the old Pods to finish the restart"
 	if !d.RolloutDone {

@@ -2,7 +2,6 @@ package request
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Known limit: if a restart is blocked again after KICK has decided on it and before KICK sets the annotation, status.causes names only the
@@ -136,9 +136,7 @@ func (r restart) stamp(assignment canary.Assignment) Step {
 		}
 	}
 	if restartRecord.Attempts > assess.MaxAttempts {
-		return r.end(v1alpha1.PhaseFailed, v1alpha1.ReasonStampRemoved,
-			fmt.Sprintf(stampRemovedTooOftenFormat, removalMessage(r.facts), restartRecord.Attempts,
-				removalCause(r.facts, r.Restart.Stamp)))
+		return r.end(v1alpha1.PhaseFailed, v1alpha1.ReasonStampRemoved, r.stampRemovedTooOftenMessage(restartRecord.Attempts))
 	}
 	if r.Stage.Delayed() {
 		restartRecord.WaitedFor = r.before.Ready().Reason
@@ -210,7 +208,7 @@ func (r restart) retry() Step {
 	status.Certificate = r.Certificate.DeepCopy()
 	if stallsAt := requeststatus.StallsAt(&status); !stallsAt.IsZero() && !r.now.Before(stallsAt) {
 		r.setState(&status, v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping,
-			"KICK cannot set "+r.stampLocation()+"; check KICK's log for the error, and KICK keeps trying")
+			textutil.JoinParts("KICK cannot set "+r.stampLocation(), "check KICK's log for the error, and KICK keeps trying"))
 	}
 	return Step{Status: status, Stamp: r.Restart.Stamp}
 }

@@ -88,6 +88,7 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	status.Progress = d.Progress.Record.DeepCopy()
 	status.Gate = nil
 	status.CompletedAt = nil
+	status.ImmutableSourceRecreated = false
 	status.ObservedGeneration = d.facts.RequestGeneration
 	if d.Situation == assess.Stale {
 		status.Certificate = d.Certificate.DeepCopy()

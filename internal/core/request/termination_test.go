@@ -112,6 +112,10 @@ func TestARecreatedImmutableSourceIsUnverified(t *testing.T) {
 	if message := f.message(); strings.Contains(message, "is up to date") || !strings.Contains(step.ImmutableWarning, "secret/db") || !strings.HasSuffix(message, step.ImmutableWarning) {
 		t.Errorf("says %q, and warns %q", message, step.ImmutableWarning)
 	}
+	const earlierPluginsSearchFor = ": it was immutable and was recreated with the same name"
+	if !step.Status.ImmutableSourceRecreated || !strings.Contains(f.message(), earlierPluginsSearchFor) {
+		t.Errorf("stores %+v", step.Status)
+	}
 	if warning := f.decide().ImmutableWarning; warning != "" {
 		t.Errorf("warns again: %q", warning)
 	}

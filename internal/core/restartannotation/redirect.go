@@ -93,7 +93,7 @@ func (r Redirect) ManualRestart(request *v1alpha1.KickRequest) *v1alpha1.ManualR
 			return current
 		}
 	}
-	reason := v1alpha1.RedirectedReason + "restart webhook"
+	reason := v1alpha1.RedirectedReason
 	switch {
 	case current == nil || current.Reason == "" || !requeststatus.ManualRestartPending(request):
 	case current.Redirected():

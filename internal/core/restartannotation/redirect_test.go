@@ -64,6 +64,7 @@ func TestARepeatedRedirectKeepsTheStoredReason(t *testing.T) {
 	for current, want := range map[string]string{
 		"redirected by the guard":           "redirected by the guard", // Earlier versions stored this.
 		"redirected by the restart webhook": "redirected by the restart webhook",
+		"redirected by the team":            "redirected by the restart webhook; earlier request by anna: redirected by the team",
 		"new licence":                       "redirected by the restart webhook; earlier request by anna: new licence",
 	} {
 		waiting := &v1alpha1.KickRequest{}

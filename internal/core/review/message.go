@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -30,14 +31,14 @@ func Message(a *assess.Assessment, facts *assess.Facts) string {
 		if len(a.RequiredChanges)+len(a.Adoption.Trusted) == 0 && !a.Completion.Restarted() {
 			return unverified
 		}
-		message = "apart from Secrets, " + message + "; " + unverified
+		message = textutil.JoinParts("apart from Secrets, "+message, unverified)
 	}
 	if pods := a.Unverified.NotReadyPods; len(pods) > 0 {
-		message += "; these Pods were already down before the restart or were added after it, and are not ready: " +
-			textutil.JoinShort(pods)
+		message = textutil.JoinParts(message,
+			"these Pods were already down before the restart or were added after it, and are not ready: "+textutil.JoinShort(pods))
 	}
 	if a.Completion == assess.CompleteAfterFailure && facts.Rollout.Replicas == 0 {
-		message += "; the workload has no replicas now, so its Pods may fail again when you scale it up"
+		message = textutil.JoinParts(message, "the workload has no replicas now, so its Pods may fail again when you scale it up")
 	}
 	return message
 }
@@ -51,7 +52,7 @@ func upToDateMessage(a *assess.Assessment, facts *assess.Facts) string {
 		return wording.done + ", but " + warning
 	}
 	if caveats := slices.Concat(a.Unverified.Mounts, workloadRefCaveats(a.Unverified, facts)); len(caveats) > 0 {
-		return wording.done + ", but " + strings.Join(caveats, "; ")
+		return wording.done + ", but " + textutil.JoinParts(caveats...)
 	}
 	if facts.Rollout.Replicas == 0 && len(facts.Pods) == 0 && facts.Revision != nil {
 		return "the workload has no Pods, and its next Pods will read the current content"
@@ -79,14 +80,19 @@ func ImmutableWarning(unverified assess.Unverified) string {
 	for i, source := range unverified.ImmutableRecreated {
 		names[i] = source.DisplayName()
 	}
-	return "Pods may still have the old value of " + textutil.JoinShort(names) + immutableCause +
-		", and a kubelet keeps serving its cached copy while any Pod on its node uses that name; create it under a new name instead"
+	return textutil.JoinParts("Pods may still have the old value of "+textutil.JoinShort(names)+immutableMarker+
+		", and a kubelet keeps serving its cached copy while any Pod on its node uses that name", "create it under a new name instead")
 }
 
-const immutableCause = ": it was immutable and was recreated with the same name"
+// immutableMarker stands for status.immutableSourceRecreated in versions without that field. Their managers have stored only the marker,
+// and their plugins search for it, so it must not change.
+const immutableMarker = ": it was immutable and was recreated with the same name"
 
-// HasImmutableWarning reports whether a request's message has that warning. It is all that a user without access to the ledger can see.
-func HasImmutableWarning(message string) bool { return strings.Contains(message, immutableCause) }
+// EndedWithImmutableWarning reports whether a request has ended with that warning. It is all that a user without access to the ledger can
+// see of a recreated source.
+func EndedWithImmutableWarning(status *v1alpha1.KickRequestStatus) bool {
+	return status.ImmutableSourceRecreated || strings.Contains(status.Ready().Message, immutableMarker)
+}
 
 // csiQualifier limits a claim to what the cluster knows of an external store.
 func csiQualifier(facts *assess.Facts) string {

@@ -10,7 +10,7 @@ import (
 
 // templateUserMessage says which workload runs the template, and what follows from that.
 func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
-	const never = "; a restart here would start a release, so KICK does not restart this workload or report whether its Pods are up to date"
+	const never = "a restart here would start a release, so KICK does not restart this workload or report whether its Pods are up to date"
 	user := facts.TemplateUser
 	message := fmt.Sprintf("Flagger runs this workload's Pod template as %s, and rolls out changes to the Secrets and ConfigMaps "+
 		"that it tracks", user.ID)
@@ -30,12 +30,13 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 		}
 		return fmt.Sprintf("a restart would start a release of %s, so %s", rollout, ownPodsAdvice(facts.Namespace, facts.Name, own.Stale))
 	case user.Name == "":
-		return "another workload used this Pod template at the last check, and the permission to list rollouts.argoproj.io is " +
-			"missing" + never
+		return textutil.JoinParts("another workload used this Pod template at the last check, and the permission to list "+
+			"rollouts.argoproj.io is missing", never)
 	case user.Managed:
-		return fmt.Sprintf("%s%s; see kubectl kick explain -n %s %s", message, never, facts.Namespace, user.ID)
+		return textutil.JoinParts(message, never, fmt.Sprintf("see kubectl kick explain -n %s %s", facts.Namespace, user.ID))
 	default:
-		return fmt.Sprintf("%s%s; no policy manages %s: a policy has to select it by its own %s", message, never, user.ID, selectBy)
+		return textutil.JoinParts(message, never,
+			fmt.Sprintf("no policy manages %s: a policy has to select it by its own %s", user.ID, selectBy))
 	}
 }
 

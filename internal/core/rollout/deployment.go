@@ -89,7 +89,7 @@ func (s *State) recordRefusedRevision(conditions []appsv1.DeploymentCondition) {
 	for i := range conditions {
 		if condition := &conditions[i]; condition.Type == appsv1.DeploymentProgressing && condition.Reason == replicaSetCreateError {
 			s.RevisionRefused = true
-			s.Message = condition.Message
+			s.Message = textutil.OnePart(condition.Message)
 		}
 	}
 }

@@ -42,9 +42,10 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	case state.Partitioned && status.Replicas > desired: // Surplus Pods are about to go and must not cause a restart.
 		state.Message = textutil.Plural(status.Replicas-desired, "surplus replica is", "surplus replicas are") + " still running"
 	case status.UpdatedReplicas < toUpdate:
-		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, toUpdate) + orderedReadyHint(set)
+		state.Message = textutil.JoinParts(fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, toUpdate),
+			orderedReadyHint(set))
 	case status.ReadyReplicas < desired:
-		state.Message = fmt.Sprintf("%d of %d replicas are ready", status.ReadyReplicas, desired) + orderedReadyHint(set)
+		state.Message = textutil.JoinParts(fmt.Sprintf("%d of %d replicas are ready", status.ReadyReplicas, desired), orderedReadyHint(set))
 	case !state.Partitioned && status.UpdateRevision != status.CurrentRevision:
 		state.Message = "the StatefulSet controller is finishing the revision " + status.UpdateRevision
 	default:
@@ -96,7 +97,7 @@ func orderedReadyHint(set *appsv1.StatefulSet) string {
 	if !waitsForUnreadyPods(set) || set.Status.ReadyReplicas >= ptr.Deref(set.Spec.Replicas, 1) {
 		return ""
 	}
-	return "; a Pod that never becomes ready blocks the update of all Pods, including itself, until you delete it"
+	return "a Pod that never becomes ready blocks the update of all Pods, including itself, until you delete it"
 }
 
 // partition is the ordinal below which Pods keep their older template.

@@ -6,6 +6,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // VolumeDeadlockWarning warns that the restart of a Deployment may deadlock: new Pods have to be ready before old Pods stop, but need a
@@ -23,9 +25,10 @@ func VolumeDeadlockWarning(deployment *appsv1.Deployment, claims []corev1.Persis
 		if at < 0 || !isReadWriteOnce(claims[at].Spec.AccessModes) {
 			continue
 		}
-		return fmt.Sprintf("the PersistentVolumeClaim %s is %s, so a restart can deadlock: a new Pod on another node waits for the "+
-			"volume, while the old Pod keeps it until the new Pod is ready; use the Recreate strategy to avoid that",
-			mounted.ClaimName, claims[at].Spec.AccessModes[0])
+		return textutil.JoinParts(
+			fmt.Sprintf("the PersistentVolumeClaim %s is %s, so a restart can deadlock: a new Pod on another node waits for the volume, "+
+				"while the old Pod keeps it until the new Pod is ready", mounted.ClaimName, claims[at].Spec.AccessModes[0]),
+			"use the Recreate strategy to avoid that")
 	}
 	return ""
 }

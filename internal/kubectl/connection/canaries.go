@@ -52,7 +52,7 @@ func (c *Cluster) ResolveCanaryName(ctx context.Context, r *v1alpha1.KickRequest
 		if c.canaryNames == nil {
 			c.canaryNames = map[string]string{}
 		}
-		c.canaryNames[id] = c.findCanary(ctx, gate)
+		c.canaryNames[id] = c.findCanary(ctx, &r.Status)
 	}
 	gate.Canary = c.canaryNames[id]
 	if gate.Canary == "" {
@@ -64,8 +64,9 @@ func (c *Cluster) ResolveCanaryName(ctx context.Context, r *v1alpha1.KickRequest
 	}
 }
 
-// findCanary returns the name and the namespace of the canary of a gate. It is empty if the user cannot find out, also after an error.
-func (c *Cluster) findCanary(ctx context.Context, gate *v1alpha1.Gate) string {
+// findCanary returns the name and the namespace of the awaited canary. It is empty if the user cannot find out, also after an error.
+func (c *Cluster) findCanary(ctx context.Context, status *v1alpha1.KickRequestStatus) string {
+	gate := status.Gate
 	visible, _ := c.VisibleRequests(ctx)
 	isCanary := func(other v1alpha1.KickRequest) bool {
 		return gate.CanaryUID != "" && other.Spec.TargetRef.UID == gate.CanaryUID
@@ -74,14 +75,5 @@ func (c *Cluster) findCanary(ctx context.Context, gate *v1alpha1.Gate) string {
 		return TargetOf(&visible[i]).ID().Qualified()
 	}
 	stored, _ := ledger.ReadTrials(ctx, c.Client, c.KickNamespace)
-	for namespace, trials := range stored {
-		for _, trial := range trials {
-			// With several failed canaries, the trial may be that of another source than the message is about.
-			awaited := v1alpha1.TrialID(trial.StartedAt.Time) == gate.Trial
-			if awaited && strings.Contains(gate.Message, canary.SourceOf(trial).DisplayName()) {
-				return canary.ID{Namespace: namespace, Kind: trial.Kind, Name: trial.Name}.Qualified()
-			}
-		}
-	}
-	return ""
+	return canary.AwaitedBy(status, stored)
 }

@@ -129,7 +129,8 @@ func healthy(t *testing.T) *fakeCluster {
 		denied: map[string]bool{}, forbiddenKinds: map[string]bool{},
 		probeErr: errors.New(`admission webhook "kickpolicy.kick.dev" denied the request: KickPolicy.kick.dev "" is invalid`),
 
-		serviceAccountErr: errors.New("ValidatingAdmissionPolicy 'kick-workloads' denied request: KICK's service account may only restart workloads"),
+		serviceAccountErr: apierrors.NewForbidden(appsv1.Resource("deployments"), "kick",
+			errors.New("ValidatingAdmissionPolicy 'kick-workloads' with binding 'kick-workloads' denied request: any words")),
 	}
 }
 

@@ -113,7 +113,7 @@ func reportBlockingPolicy(c *checker, object v1alpha1.Policy) {
 	case parsed.Suspended && parsed.Cluster:
 		c.report(Warning, resume, "%s is suspended, so restarts of the workloads that it selects wait, including manual restarts",
 			nameOf(object))
-	case parsed.Suspended && ready != nil && strings.HasPrefix(ready.Message, policy.SuspensionHasNoEffect):
+	case parsed.Suspended && ready != nil && object.State().UnsuspendedWorkloads > 0:
 		c.report(Warning, resume, "%s is suspended, but %s", nameOf(object), ready.Message)
 	case parsed.Suspended:
 		c.report(Warning, resume, "%s is suspended, so restarts wait, except for workloads that an active policy also manages",

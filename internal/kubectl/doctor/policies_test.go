@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
@@ -34,6 +35,20 @@ func TestDoctorReportsBlockingClusterPolicy(t *testing.T) {
 		reported := slices.ContainsFunc(results, func(f doctor.Result) bool { return strings.HasPrefix(f.Detail, "ClusterKickPolicy/ice "+want) })
 		if !reported || doctor.HasProblem(results) {
 			t.Errorf("want no problem and %q, got %+v", want, results)
+		}
+	}
+}
+
+func TestDoctorReportsASuspensionThatOtherPoliciesLift(t *testing.T) {
+	for unsuspended, want := range []string{"is suspended, so restarts wait", "is suspended, but any words"} {
+		h := healthy(t)
+		suspended := get[*v1alpha1.KickPolicy](h)
+		suspended.Spec.Suspend = true
+		suspended.Status.UnsuspendedWorkloads = int32(unsuspended)
+		suspended.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Message: "any words"}}
+		results := doctor.Run(t.Context(), h.input(t))
+		if !slices.ContainsFunc(results, func(f doctor.Result) bool { return strings.Contains(f.Detail, want) }) {
+			t.Errorf("want %q, got %+v", want, results)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func restartTargets(ctx context.Context, c *checker) []*workload.Workload {
 }
 
 func reportFailedDryRun(c *checker, key workload.Key, stamp string, err error) {
-	switch denial, own := workload.OwnPolicyDenial(err); {
+	switch denial, own := workload.OwnPolicyDenial(c.manager.Deployment.Name, err); {
 	case own:
 		c.report(Warning, workload.TouchAdvice(key, stamp), "KICK cannot restart %s: %s", displayName(key), denial)
 	case errors.Is(err, workload.ErrWorkloadChanged):

@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 // checkServiceAccount makes dry runs as KICK's service account: writes that the chart's ValidatingAdmissionPolicies must refuse.
@@ -35,12 +37,11 @@ func checkServiceAccount(ctx context.Context, c *checker) {
 	}
 	var refused, allowed []string
 	for _, run := range dryRuns {
-		switch {
-		case run.err == nil:
+		if run.err == nil {
 			allowed = append(allowed, run.action)
-		case strings.Contains(run.err.Error(), "denied request: KICK's service account may only"):
+		} else if _, own := workload.OwnPolicyDenial(manager.Name, run.err); own {
 			refused = append(refused, run.action)
-		default:
+		} else {
 			c.report(Skipped, "", "cannot check whether KICK's service account can %s: the dry run failed: %v", run.action, run.err)
 		}
 	}

@@ -44,16 +44,16 @@ func answerOf(in Input, r Report) Answer {
 	cause := r.cause()
 	why := withCause(cause, d)
 	if i := slices.IndexFunc(r.Gate, func(check GateCheck) bool { return check.Reason == d.Reason }); i >= 0 {
-		why = r.Gate[i].until(why)
+		why = withEnd(why, r.Gate[i].timerEndsAt)
 	}
 	withReason := func(state, toDo string) Answer {
-		toDo = cmp.Or(adviceFor(d), toDo)
-		if r.emergencyAdvice != "" && strings.Contains(why, r.emergencyAdvice) {
-			why = strings.Replace(why, "; "+r.emergencyAdvice, "", 1)
+		toDo = cmp.Or(r.advice(), toDo)
+		if r.emergencyAdvice != "" {
+			why = textutil.WithoutPart(why, r.emergencyAdvice)
 			if d.Reason == v1alpha1.ReasonOutsideSchedule {
 				toDo = "wait"
 			}
-			toDo += "; " + r.emergencyAdvice
+			toDo = textutil.JoinParts(toDo, r.emergencyAdvice)
 		}
 		return Answer{state + " (" + d.Reason + ")", why, toDo}
 	}
@@ -108,20 +108,21 @@ func answerIfAllIgnored(in Input, r Report) Answer {
 		"undo that if KICK should restart it; to check each Pod, run: kubectl kick scan -o wide -n " + r.Namespace}
 }
 
-// adviceFor is empty if the reason has no advice of its own.
-func adviceFor(d Decision) string {
-	if d.Reason == v1alpha1.ReasonCanaryFailed && strings.Contains(d.Message, "kubectl kick proceed") {
-		return adviceByReason[d.Reason] + ", or continue anyway with the kubectl kick proceed command above"
+// advice is empty if the reason of the decision has no advice of its own.
+func (r Report) advice() string {
+	reason := r.Decision.Reason
+	if reason == v1alpha1.ReasonCanaryFailed && r.offersProceed {
+		return adviceByReason[reason] + ", or continue anyway with the kubectl kick proceed command above"
 	}
-	return adviceByReason[d.Reason]
+	return adviceByReason[reason]
 }
 
 // withCause puts the changes before the message, unless they would bury what is wrong with a rollout.
 func withCause(cause string, d Decision) string {
-	if cause == "" || d.Reason == v1alpha1.ReasonPodsCrashing || d.Reason == v1alpha1.ReasonRolloutBlocked {
+	if d.Reason == v1alpha1.ReasonPodsCrashing || d.Reason == v1alpha1.ReasonRolloutBlocked {
 		return d.Message
 	}
-	return cause + "; " + d.Message
+	return textutil.JoinParts(cause, d.Message)
 }
 
 func isStalled(in Input, d Decision) bool {
@@ -137,7 +138,7 @@ func (r Report) WithProblem(problem, toDo string) Report {
 	r.Problem = problem
 	switch {
 	case r.Decision.Action != ActionNothing:
-		r.Answer = Answer{"is not being processed by KICK", strings.TrimPrefix(r.cause()+"; "+problem, "; "), toDo}
+		r.Answer = Answer{"is not being processed by KICK", textutil.JoinParts(r.cause(), problem), toDo}
 	case r.changesFromRequest && r.Result.Outcome != Stale:
 		r.Result = Result{Outcome: Undecided, Text: "the KickRequest may lack a change, because " + problem}
 		r.Answer = Answer{"cannot be verified", r.Result.Text, toDo}
@@ -180,10 +181,12 @@ func answerWithoutRestart(in Input, r Report) Answer {
 func (r Report) cause() string {
 	var causes, sources []string
 	for _, evidence := range r.Evidence {
-		if user, manual := strings.CutPrefix(evidence.Source, "Manual/"); manual && evidence.Proof == freshness.Unproven {
-			causes = append(causes, user+" requested a manual restart")
-		} else if evidence.Proof == freshness.Unproven {
-			sources = append(sources, sourceref.Parse(evidence.Source).DisplayName())
+		switch source := sourceref.Parse(evidence.Source); {
+		case evidence.Proof != freshness.Unproven:
+		case source.Kind == v1alpha1.Manual:
+			causes = append(causes, source.Name+" requested a manual restart")
+		default:
+			sources = append(sources, source.DisplayName())
 		}
 	}
 	if len(sources) > 0 && r.OnlyFirstReadChanges {

@@ -81,6 +81,8 @@ type SourceState struct {
 	Detail string
 	// GeneratedBy names the owner of the workload that controls the source, if any.
 	GeneratedBy string
+	// KindExcluded is true if no policy follows the kind of the source.
+	KindExcluded bool
 }
 
 const notSelected = "no KickPolicy or ClusterKickPolicy selects this workload"
@@ -96,9 +98,9 @@ func detailsOf(in Input) Report {
 	r := Report{
 		Namespace: in.Namespace, Workload: textutil.ObjectName(in.Kind, in.Name), Now: in.Now, ForbiddenReads: in.ForbiddenReads,
 		Policies: in.Facts.Policy.Names(), PolicyMode: PolicyModeOf(in.Facts.Policy),
-		Rollout: rolloutOf(in.Facts.Rollout, in.Facts.Revision),
 		Sources: sourcesOf(in), Warnings: in.Warnings, changesFromRequest: in.ChangesFromRequest,
 	}
+	r.Rollout, r.rolloutProgress = rolloutOf(in.Facts.Rollout, in.Facts.Revision)
 	if !in.Facts.Policy.Managed() {
 		r.Policies = nil
 	}
@@ -122,7 +124,10 @@ func detailsOf(in Input) Report {
 		r.LatestChange = &latest
 	}
 	r.Gate = gateChecksOf(in, explanation)
-	r.emergencyAdvice = explanation.EmergencyAdvice
+	if block := explanation.Step.Block; block != nil {
+		r.emergencyAdvice = explanation.EmergencyAdvice
+		r.offersProceed = block.OffersProceed
+	}
 	if unknown := in.cannotCheckReason(); unknown != "" && !explanation.TemplateUsedElsewhere {
 		r.Evidence = unchecked(explanation.RequiredChanges)
 		r.Result = Result{Outcome: Undecided, Text: unknown}
@@ -149,7 +154,7 @@ func detailsOf(in Input) Report {
 // doubtFreshness corrects a fresh result for what the user may not read.
 func (r *Report) doubtFreshness(in Input) {
 	switch {
-	case in.ChangesFromRequest && r.Request != nil && review.HasImmutableWarning(r.Request.Message):
+	case in.ChangesFromRequest && in.Request != nil && review.EndedWithImmutableWarning(in.Status()):
 		r.Result = Result{Outcome: Undecided, Text: r.Request.Message}
 		r.Decision.Message = r.Request.Message
 		r.Evidence = unchecked(in.Facts.Changes)
@@ -207,18 +212,18 @@ func requestOf(object *v1alpha1.KickRequest) *Request {
 	return &Request{Name: object.Name, Phase: string(phase), Reason: ready.Reason, Message: ready.Message}
 }
 
-func rolloutOf(state rollout.State, current *rollout.Revision) string {
+func rolloutOf(state rollout.State, current *rollout.Revision) (line, progress string) {
 	switch {
 	case state.Paused:
-		return "paused"
+		return "paused", ""
 	case state.Complete && state.Partitioned:
-		return "complete, except for Pods that a partition keeps on an older template"
+		return "complete, except for Pods that a partition keeps on an older template", ""
 	case state.Complete:
-		return "complete"
+		return "complete", ""
 	case state.FailedOn(current):
-		return "failed: " + state.Message
+		return "failed: " + state.Message, state.Message
 	default:
-		return "in progress: " + state.Message
+		return "in progress: " + state.Message, state.Message
 	}
 }
 
@@ -232,6 +237,7 @@ func sourcesOf(in Input) []Source {
 			source.Status = state.Status
 			source.Detail = state.Detail
 			source.GeneratedBy = state.GeneratedBy
+			source.KindExcluded = state.KindExcluded
 		}
 		if at, known := in.Facts.Changes[reference.Source]; known {
 			source.ChangedAt = &at

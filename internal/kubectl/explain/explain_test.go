@@ -16,7 +16,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -411,11 +410,16 @@ func TestAWriteThatTheRequestDoesNotShowCannotBeVerified(t *testing.T) {
 }
 
 func TestAUserWithoutTheLedgerHearsOfARecreatedImmutableSource(t *testing.T) {
-	in := situation(withRequest, func(in *explain.Input) { in.Facts.Pods = nil })
-	in.ChangesFromRequest = true
-	warning := review.ImmutableWarning(assess.Unverified{ImmutableRecreated: []sourceref.Source{db}})
-	in.Request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Message: warning}}
-	if got := explain.Of(in).Answer; got.State != "cannot be verified" || got.Why != warning {
-		t.Errorf("got %+v", got)
+	for message, hasField := range map[string]bool{
+		"any words": true,
+		"Pods may still have the old value of secret/db: it was immutable and was recreated with the same name": false, // An earlier manager.
+	} {
+		in := situation(withRequest, func(in *explain.Input) { in.Facts.Pods = nil })
+		in.ChangesFromRequest = true
+		in.Request.Status.ImmutableSourceRecreated = hasField
+		in.Request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Message: message}}
+		if got := explain.Of(in).Answer; got.State != "cannot be verified" || got.Why != message {
+			t.Errorf("got %+v", got)
+		}
 	}
 }

@@ -24,6 +24,10 @@ func gateChecksOf(in Input, explanation request.Explanation) []GateCheck {
 			check.Reason = result.Block.Reason
 			check.Detail = result.Block.Message
 			check.OpensAt = cmp.Or(result.Block.OpensAt, result.Block.EndsAt)
+			check.timerEndsAt = result.Block.EndsAt
+			if result.Block.ForCertificate {
+				check.bypassAt = result.Block.OpensAt
+			}
 		case result.Overridden:
 			check.Detail = "bypassed with an override by " + in.Facts.Manual.RequestedBy
 		default:

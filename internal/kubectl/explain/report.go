@@ -48,8 +48,12 @@ type Report struct {
 	assumed bool
 	// changesFromRequest is Input.ChangesFromRequest.
 	changesFromRequest bool
-	// emergencyAdvice names the command that bypasses a freeze, empty for none.
+	// rolloutProgress is the part of Rollout that describes an incomplete rollout, empty for none.
+	rolloutProgress string
+	// emergencyAdvice is the part of the decision's message that names the command which bypasses a freeze, empty for none.
 	emergencyAdvice string
+	// offersProceed is true if the decision's message has a kubectl kick proceed command.
+	offersProceed bool
 }
 
 // Request summarizes the stored KickRequest of the workload.
@@ -74,9 +78,6 @@ const (
 	Forbidden          SourceStatus = "Unseen"
 )
 
-// KindExcluded begins the Detail of a source whose kind no policy follows.
-const KindExcluded = "discovery.sourceKinds of the policies leaves out this kind"
-
 // Source is one Secret or ConfigMap that the workload consumes, or a manual restart.
 type Source struct {
 	Name   string       `json:"name"`
@@ -91,6 +92,8 @@ type Source struct {
 	Detail  string   `json:"detail,omitempty"`
 	// GeneratedBy names the owner of the workload that controls the source.
 	GeneratedBy string `json:"generatedBy,omitempty"`
+	// KindExcluded is true if no policy follows the kind of the source.
+	KindExcluded bool `json:"-"`
 	// OfServiceAccount is true for a source that the cluster adds to every Pod. The text leaves it out.
 	OfServiceAccount bool `json:"-"`
 }
@@ -127,6 +130,9 @@ type GateCheck struct {
 	OpensAt string `json:"opensAt,omitempty"`
 	// ShowDetail is true if the text shows the Detail even though the check passes.
 	ShowDetail bool `json:"-"`
+	// timerEndsAt is OpensAt for a quiet period or an interval, and bypassAt is OpensAt if it comes from schedule.expiry. Detail has the
+	// time only in the other cases.
+	timerEndsAt, bypassAt string
 }
 
 // Action is what KICK does next.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -26,10 +27,10 @@ func (r Report) WriteText(out io.Writer) error {
 		if r.Request != nil {
 			row("KickRequest:", r.requestLine())
 		}
-		if _, detail, _ := strings.Cut(r.Rollout, ": "); detail == "" || !strings.Contains(r.Answer.Why, detail) {
+		if r.rolloutProgress == "" || !quotes(r.Answer.Why, r.rolloutProgress) {
 			row("Rollout:", r.Rollout)
 		}
-		if r.Result.Outcome == Undecided && r.Decision.Action != ActionNothing && !strings.Contains(r.Result.Text, r.Answer.Why) {
+		if r.Result.Outcome == Undecided && r.Decision.Action != ActionNothing && !quotes(r.Result.Text, r.Answer.Why) {
 			row("Pods:", r.Result.Text)
 		}
 	})
@@ -41,6 +42,9 @@ func (r Report) WriteText(out io.Writer) error {
 	r.writeHistory(w)
 	return w.Err()
 }
+
+// quotes reports whether one text of a report includes another, whatever their wording. It only keeps the layout from showing a text twice.
+func quotes(whole, part string) bool { return strings.Contains(whole, part) }
 
 var policyModeSuffixes = map[string]string{"Suspended": "; restarts are suspended", "DryRun": " (dry run)"}
 
@@ -99,7 +103,7 @@ func (r Report) writeSources(w *text.Writer) {
 			}
 			note := source.Detail
 			if source.GeneratedBy != "" {
-				note = strings.TrimPrefix(note+"; controlled by "+source.GeneratedBy, "; ")
+				note = textutil.JoinParts(note, "controlled by "+source.GeneratedBy)
 			}
 			if note == "" && source.Writers != "" {
 				note = "written by " + source.Writers
@@ -136,10 +140,11 @@ func (r Report) checks() (lines []string) {
 			lines = append(lines, check.Name+": "+check.Detail)
 		case check.Passed:
 			passed = append(passed, check.Name)
-		case strings.Contains(r.Answer.Why, check.Detail):
+		case quotes(r.Answer.Why, check.Detail):
 			lines = append(lines, fmt.Sprintf("blocked by %s (%s): see above", check.Name, check.Reason))
 		default:
-			lines = append(lines, fmt.Sprintf("blocked by %s (%s): %s", check.Name, check.Reason, check.until(check.Detail)))
+			detail := withEnd(check.Detail, cmp.Or(check.bypassAt, check.timerEndsAt))
+			lines = append(lines, fmt.Sprintf("blocked by %s (%s): %s", check.Name, check.Reason, detail))
 		}
 	}
 	if len(passed) > 0 && r.Decision.Action != ActionUnknown {
@@ -148,10 +153,10 @@ func (r Report) checks() (lines []string) {
 	return lines
 }
 
-// until adds the time at which the check will pass to a message that lacks that time.
-func (c GateCheck) until(message string) string {
-	if strings.Contains(message, c.OpensAt) {
+// withEnd adds the end of a wait, which may be empty, to a message.
+func withEnd(message, endsAt string) string {
+	if endsAt == "" {
 		return message
 	}
-	return message + " (this wait ends at " + c.OpensAt + ")"
+	return message + " (this wait ends at " + endsAt + ")"
 }

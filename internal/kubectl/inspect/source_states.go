@@ -53,11 +53,11 @@ func (s *sourceStates) read(ctx context.Context, resolver *facts.Resolver, targe
 	}
 	for _, reference := range references {
 		if effective.KindForbidden(reference.Kind) {
-			detail := policy.SecretsNotFollowed
+			state := explain.SourceState{Status: explain.NotCovered, Detail: policy.SecretsNotFollowed}
 			if !effective.IncludesSourceKind(reference.Kind) {
-				detail = exclusionDetails[policy.KindNotFollowed]
+				state = excludedState(policy.KindNotFollowed)
 			}
-			s.bySource[reference.Source] = explain.SourceState{Status: explain.NotCovered, Detail: detail}
+			s.bySource[reference.Source] = state
 			continue
 		}
 		key := source.Key{Namespace: target.Key.Namespace, Source: reference.Source}
@@ -109,7 +109,7 @@ func (s *sourceStates) stateOf(
 
 // excluded is the state of a source that the readable policies leave out.
 func (s *sourceStates) excluded(exclusion policy.Exclusion) explain.SourceState {
-	state := explain.SourceState{Status: explain.NotCovered, Detail: exclusionDetails[exclusion]}
+	state := excludedState(exclusion)
 	if len(s.records.policies.forbiddenReads) > 0 {
 		state.Detail += "; a policy that you cannot read may follow it"
 	}
@@ -124,8 +124,14 @@ func (s *sourceStates) unmanaged() explain.SourceState {
 	return explain.SourceState{Status: explain.NotCovered, Detail: "no policy selects the workload"}
 }
 
+func excludedState(exclusion policy.Exclusion) explain.SourceState {
+	return explain.SourceState{
+		Status: explain.NotCovered, Detail: exclusionDetails[exclusion], KindExcluded: exclusion == policy.KindNotFollowed,
+	}
+}
+
 var exclusionDetails = map[policy.Exclusion]string{
-	policy.KindNotFollowed:      explain.KindExcluded,
+	policy.KindNotFollowed:      "discovery.sourceKinds of the policies leaves out this kind",
 	policy.NotSelected:          "no dependencySelector of the policies selects it",
 	policy.NotRequested:         "the workload's Reloader or Wave annotations do not ask for it",
 	policy.ExcludedByAnnotation: "an annotation of Reloader excludes or ignores it",

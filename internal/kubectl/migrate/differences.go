@@ -15,25 +15,35 @@ import (
 type difference struct {
 	text  string
 	names []string
+	// needsDecision is true if the user has to decide about each object before the migration, so that all of them are named.
+	needsDecision bool
 }
 
 var quotedValuePattern = regexp.MustCompile(`"(\\.|[^"\\])*"`)
 
 // addDifference records a difference. Texts that differ only in a quoted value are of one kind, and only the first text is kept.
-func (m *Migration) addDifference(name, text string) {
+func (m *Migration) addDifference(name, text string) *difference {
 	kind := quotedValuePattern.ReplaceAllString(text, "")
 	if m.differencesByKind[kind] == nil {
 		m.differencesByKind[kind] = &difference{text: text}
 		m.differences = append(m.differences, m.differencesByKind[kind])
 	}
-	if d := m.differencesByKind[kind]; !slices.Contains(d.names, name) {
+	d := m.differencesByKind[kind]
+	if !slices.Contains(d.names, name) {
 		d.names = append(d.names, name)
 	}
+	return d
 }
 
 func (m *Migration) addDifferenceIf(applies bool, w Workload, text string) {
 	if applies {
 		m.addDifference(w.qualifiedName(), text)
+	}
+}
+
+func (m *Migration) addDecisionIf(applies bool, w Workload, text string) {
+	if applies {
+		m.addDifference(w.qualifiedName(), text).needsDecision = true
 	}
 }
 
@@ -102,8 +112,8 @@ func (m *Migration) compareReloader(w Workload) {
 		"KICK ignores Reloader's pause-period annotation, and restarts sooner. To keep the delay, select these "+
 			"workloads with a copy of the policy that sets restart.quietPeriod and restart.maxQuiet to that period.")
 	if w.Kind == string(v1alpha1.ArgoRollout) {
-		m.addDifferenceIf(w.Downtime, w, downtimeMessage)
-		m.addDifferenceIf(w.Progressive && w.Annotations[r.RolloutStrategy] != "restart", w, skippedStepsMessage)
+		m.addDecisionIf(w.Downtime, w, downtimeMessage)
+		m.addDecisionIf(w.Progressive && w.Annotations[r.RolloutStrategy] != "restart", w, skippedStepsMessage)
 		m.addDifferenceIf(w.ReferencedDeployment != "", w,
 			"unlike Reloader, KICK also reads the Pod template that workloadRef references. To opt out, set "+
 				r.Auto+" to false on the Rollout.")

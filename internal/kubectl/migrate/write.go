@@ -49,7 +49,7 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 	listed := len(m.policies) > maxDocuments
 	for _, d := range m.differences {
 		names := textutil.JoinFirst(maxNames, d.names, 0)
-		if d.text == downtimeMessage || d.text == skippedStepsMessage { // Each of these Rollouts needs a decision before the migration.
+		if d.needsDecision {
 			names = strings.Join(d.names, ", ")
 		} else if listed {
 			names = textutil.JoinFirst(2, d.names, 0)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -212,7 +213,7 @@ func (r Report) writeExcludedKinds(w *text.Writer) {
 	var names []string
 	for _, workload := range r.Workloads {
 		for _, source := range workload.Sources {
-			if strings.HasPrefix(source.Detail, explain.KindExcluded) {
+			if source.KindExcluded {
 				names = append(names, source.DisplayName())
 			}
 		}
@@ -275,7 +276,7 @@ func nextAction(decision explain.Decision) string {
 func formatSources(list []explain.Source) string {
 	var names []string
 	for _, source := range list {
-		if strings.HasPrefix(source.Name, string(v1alpha1.Manual)) {
+		if sourceref.Parse(source.Name).Kind == v1alpha1.Manual {
 			continue // A manual restart is not a source of the policy.
 		}
 		switch source.Status {

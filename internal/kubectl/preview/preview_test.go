@@ -13,7 +13,7 @@ func TestTheSourcesThatSourceKindsLeavesOutAreNamedOnce(t *testing.T) {
 	sources := []explain.Source{
 		{Name: "ConfigMap/settings", Status: explain.Followed},
 		{Name: "ConfigMap/other", Status: explain.NotCovered, Detail: "no dependencySelector of the policies selects it"},
-		{Name: "Secret/db", Status: explain.NotCovered, Detail: explain.KindExcluded},
+		{Name: "Secret/db", Status: explain.NotCovered, KindExcluded: true},
 	}
 	report := preview.Report{Workloads: []preview.Workload{{Name: "web", Sources: sources}, {Name: "api", Sources: sources}}}
 	var out strings.Builder

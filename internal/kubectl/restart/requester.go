@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
@@ -88,7 +89,7 @@ func (r *requester) requestRestart(
 		result.dropsOverrideOf = old.Spec.Manual.RequestedBy
 	}
 	if !result.existed && requeststatus.AwaitsUnfinishedRelease(&old.Status) {
-		result.overruledWait, _, _ = strings.Cut(old.Status.Ready().Message, ";") // The rest is advice.
+		result.overruledWait = textutil.FirstPart(old.Status.Ready().Message) // The rest is advice.
 	}
 	return result, nil
 }

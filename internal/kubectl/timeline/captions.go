@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/kick-dev/kick/internal/kubectl/picture"
@@ -31,15 +30,6 @@ type caption struct {
 	x, left float64
 	// line counts from the lane outwards.
 	line int
-}
-
-// reasonOf returns the reason with which a message begins, such as OutsideSchedule. It is empty if the message has none.
-func reasonOf(message string) string {
-	reason, _, _ := strings.Cut(message, ": ")
-	if strings.Contains(strings.ReplaceAll(reason, ", ", ""), " ") {
-		return ""
-	}
-	return reason
 }
 
 // captionsAbove names the changes of a lane. Changes at the same place share a caption.
@@ -73,7 +63,7 @@ func (l Lane) captionsBelow(a axis) []caption {
 	for _, item := range l.Items {
 		label := item.caption
 		if item.Kind == Wait || item.Kind == Failed {
-			label = reasonOf(item.Text)
+			label = item.reason
 		}
 		if label != "" && item.Kind != Change {
 			captions = append(captions, caption{text: label, x: a.x(item.From)})

@@ -76,7 +76,8 @@ func (l *Lane) missingWait(record *v1alpha1.RestartRecord) []Item {
 			to = timeutil.Earliest(to, item.From)
 		}
 	}
-	return []Item{{Kind: Wait, From: from, To: &to, Text: strings.Join(record.Waited.Reasons, ", ")}}
+	reasons := strings.Join(record.Waited.Reasons, ", ")
+	return []Item{{Kind: Wait, From: from, To: &to, Text: reasons, reason: reasons}}
 }
 
 // missingEnd returns the end of a restart, unless the lane shows it.
@@ -88,7 +89,7 @@ func (l *Lane) missingEnd(record *v1alpha1.RestartRecord) []Item {
 	if record.EndedAt == nil || l.has(kind, record.EndedAt.Time) {
 		return nil
 	}
-	end := Item{Kind: kind, From: record.EndedAt.Time, Text: record.Result}
+	end := Item{Kind: kind, From: record.EndedAt.Time, Text: record.Result, reason: record.Result}
 	switch {
 	case record.Failure == "":
 	case kind == Done:

@@ -41,6 +41,8 @@ type Item struct {
 	Ongoing bool       `json:"going,omitempty"`
 	Text    string     `json:"text"`
 
+	// reason names a wait or a failure in the drawing, such as OutsideSchedule.
+	reason string
 	// caption names a change, the restart of a canary or an ongoing soak in the drawing.
 	caption string
 	// passedAsCanary is true for the rollout of a canary that has succeeded, and therefore ended with a soak.
@@ -135,7 +137,7 @@ var kindOfEvent = map[string]Kind{
 // addEvents adds an item for each event. Each event also ends the wait or rollout before it.
 func (l *Lane) addEvents(events []corev1.Event, now time.Time) {
 	for _, event := range events {
-		item := Item{Kind: kindOfEvent[event.Reason], From: eventTime(event), Text: event.Message}
+		item := Item{Kind: kindOfEvent[event.Reason], From: eventTime(event), Text: event.Message, reason: report.RequestReasonIn(&event)}
 		if item.Kind == "" {
 			continue
 		}
@@ -165,15 +167,14 @@ func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 	if restartRecord := status.CurrentRollout; restartRecord != nil && restartRecord.Draft == nil && len(status.History) == 0 {
 		l.addCurrentRestart(status, restartRecord, now) // An older version of KICK kept only this restart.
 	}
-	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
-	if ready == nil {
+	if meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady) == nil {
 		return
 	}
 	if status.Phase.Terminal() && status.CompletedAt != nil {
-		l.addCompletion(status, ready.Reason+": "+ready.Message)
+		l.addCompletion(status)
 	}
 	if status.Phase.Waiting() {
-		l.addWait(status, status.OpenSince(), ready.Reason+": "+ready.Message, now)
+		l.addWait(status, now)
 	}
 }
 
@@ -183,7 +184,13 @@ func (l *Lane) addChanges(status *v1alpha1.KickRequestStatus) {
 	if status.CurrentRollout != nil {
 		all = append(all, status.CurrentRollout.Covers...)
 	}
-	for _, change := range all {
+	for i, change := range all {
+		same := func(other v1alpha1.SourceChange) bool { // Requests do not always keep the keys.
+			return other.Kind == change.Kind && other.Name == change.Name && other.ChangedAt.Equal(&change.ChangedAt)
+		}
+		if slices.ContainsFunc(all[:i], same) {
+			continue
+		}
 		name := textutil.ObjectName(change.Kind, change.Name)
 		item := Item{Kind: Change, From: change.ChangedAt.Time, Text: name, caption: name}
 		if change.Kind == v1alpha1.Manual {
@@ -193,19 +200,16 @@ func (l *Lane) addChanges(status *v1alpha1.KickRequestStatus) {
 		if len(change.Keys) > 0 {
 			item.Text += " (" + strings.Join(change.Keys, ", ") + ")"
 		}
-		same := func(other Item) bool {
-			return other.From.Equal(item.From) && withoutKeys(other.Text) == withoutKeys(item.Text)
-		}
-		if !slices.ContainsFunc(l.Items, same) {
-			l.Items = append(l.Items, item)
-		}
+		l.Items = append(l.Items, item)
 	}
 }
 
-// withoutKeys is the text of a change without the keys of its source, which requests do not always keep.
-func withoutKeys(text string) string {
-	name, _, _ := strings.Cut(text, " (")
-	return name
+// withStateOf gives an item the reason and the message of a request.
+func (i Item) withStateOf(status *v1alpha1.KickRequestStatus) Item {
+	ready := status.Ready()
+	i.reason = ready.Reason
+	i.Text = ready.Reason + ": " + ready.Message
+	return i
 }
 
 func (l *Lane) has(kind Kind, at time.Time) bool {
@@ -240,7 +244,7 @@ func (l *Lane) describeOngoing(status *v1alpha1.KickRequestStatus) {
 	canaryInOtherNamespace := status.Gate != nil && status.Gate.CanaryUID != ""
 	useStatusMessage := canaryInOtherNamespace || ready.Reason == v1alpha1.ReasonSoaking
 	if i := slices.IndexFunc(l.Items, func(item Item) bool { return item.Ongoing }); i >= 0 && useStatusMessage {
-		l.Items[i].Text = ready.Reason + ": " + ready.Message
+		l.Items[i] = l.Items[i].withStateOf(status)
 		if ready.Reason == v1alpha1.ReasonSoaking {
 			l.Items[i].caption = "soaking now"
 		}
@@ -271,13 +275,13 @@ func (l *Lane) addCurrentRestart(status *v1alpha1.KickRequestStatus, restartReco
 	l.Items = append(l.Items, rollout)
 }
 
-func (l *Lane) addCompletion(status *v1alpha1.KickRequestStatus, text string) {
+func (l *Lane) addCompletion(status *v1alpha1.KickRequestStatus) {
 	kind := Done
 	if status.Phase == v1alpha1.PhaseFailed {
 		kind = Failed
 	}
 	if !l.has(kind, status.CompletedAt.Time) {
-		l.Items = append(l.Items, Item{Kind: kind, From: status.CompletedAt.Time, Text: text})
+		l.Items = append(l.Items, Item{Kind: kind, From: status.CompletedAt.Time}.withStateOf(status))
 	}
 }
 
@@ -311,10 +315,10 @@ func (l *Lane) closeEndedItems(status *v1alpha1.KickRequestStatus) {
 	}
 }
 
-func (l *Lane) addWait(status *v1alpha1.KickRequestStatus, since time.Time, text string, now time.Time) {
+func (l *Lane) addWait(status *v1alpha1.KickRequestStatus, now time.Time) {
 	waits := slices.ContainsFunc(l.Items, func(item Item) bool { return item.Kind == Wait && item.Ongoing })
 	if !waits {
-		l.Items = append(l.Items, Item{Kind: Wait, From: since, To: &now, Ongoing: true, Text: text})
+		l.Items = append(l.Items, Item{Kind: Wait, From: status.OpenSince(), To: &now, Ongoing: true}.withStateOf(status))
 	}
 	if status.Gate == nil {
 		return

@@ -3,11 +3,11 @@ package timeline
 import (
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/picture"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -30,7 +30,7 @@ func (t Timeline) WriteText(out io.Writer) error {
 			for _, item := range lane.Items {
 				state := item.Text
 				if item.Kind == Wait {
-					state, _, _ = strings.Cut(state, "; ") // explain shows the rest.
+					state = textutil.FirstPart(state) // explain shows the rest.
 				}
 				row("  "+item.From.UTC().Format(timeFormat), item.Kind.label(), item.length(), state)
 			}

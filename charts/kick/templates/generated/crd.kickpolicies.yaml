@@ -780,6 +780,11 @@ spec:
                   discovery.dependencySelector. KICK updates the number at most once a minute.
                 format: int32
                 type: integer
+              unsuspendedWorkloads:
+                description: unsuspendedWorkloads is the number of those workloads
+                  that other policies restart although this policy is suspended.
+                format: int32
+                type: integer
             type: object
         required:
         - spec

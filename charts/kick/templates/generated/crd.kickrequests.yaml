@@ -126,8 +126,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   reason:
-                    description: reason is an optional note on why you requested the
-                      restart. It is kept in the restart history.
+                    description: |-
+                      reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                      restart webhook" marks a redirected restart.
                     maxLength: 1024
                     type: string
                   requestedAt:
@@ -579,8 +580,9 @@ spec:
                               type: array
                               x-kubernetes-list-type: atomic
                             reason:
-                              description: reason is an optional note on why you requested
-                                the restart. It is kept in the restart history.
+                              description: |-
+                                reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                                restart webhook" marks a redirected restart.
                               maxLength: 1024
                               type: string
                             requestedAt:
@@ -690,8 +692,9 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           reason:
-                            description: reason is an optional note on why you requested
-                              the restart. It is kept in the restart history.
+                            description: |-
+                              reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                              restart webhook" marks a redirected restart.
                             maxLength: 1024
                             type: string
                           requestedAt:
@@ -1007,8 +1010,9 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           reason:
-                            description: reason is an optional note on why you requested
-                              the restart. It is kept in the restart history.
+                            description: |-
+                              reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                              restart webhook" marks a redirected restart.
                             maxLength: 1024
                             type: string
                           requestedAt:
@@ -1118,8 +1122,9 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         reason:
-                          description: reason is an optional note on why you requested
-                            the restart. It is kept in the restart history.
+                          description: |-
+                            reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                            restart webhook" marks a redirected restart.
                           maxLength: 1024
                           type: string
                         requestedAt:
@@ -1269,6 +1274,10 @@ spec:
                 maxItems: 10
                 type: array
                 x-kubernetes-list-type: atomic
+              immutableSourceRecreated:
+                description: immutableSourceRecreated is true if the request has ended,
+                  but Pods may have the old value of a recreated immutable source.
+                type: boolean
               latestObservedDependencyChange:
                 description: |-
                   latestObservedDependencyChange is the time of the most recent change of any source that KICK tracks for this workload, with
@@ -1425,8 +1434,9 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     reason:
-                      description: reason is an optional note on why you requested
-                        the restart. It is kept in the restart history.
+                      description: |-
+                        reason is an optional note on why you requested the restart. It is kept in the restart history. The prefix "redirected by the
+                        restart webhook" marks a redirected restart.
                       maxLength: 1024
                       type: string
                     requestedAt:
