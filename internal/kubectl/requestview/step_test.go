@@ -54,7 +54,8 @@ func TestOnlyARoutineStepLosesItsMessage(t *testing.T) {
 			r.Status.Phase = cmp.Or(requeststatus.WaitFor(tc.reason).Phase, v1alpha1.PhaseExecuting)
 			r.Status.Conditions = requeststatus.Conditions(r.Status.Phase, tc.reason, tc.waited)
 			r.Status.LatestObservedDependencyChange = &noon
-			if got, want := StepLine(r), cmp.Or(tc.want, StatusLine(r)); got != want {
+			want := cmp.Or(tc.want, StatusLine(r))
+			if got := StepLine(r); got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
