@@ -101,7 +101,7 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		bad:  `kick_namespace_oldest_unprocessed_seconds{pod="a",workload_namespace="shop"} _x55 30+60x5`,
 		good: `kick_namespace_oldest_unprocessed_seconds{pod="a",workload_namespace="shop"} 40x60`,
 	},
-	"KickMemoryNearLimit":                     {bad: memoryUse("kick", 701), good: memoryUse("kick", 699)},
+	"KickMemoryNearLimit":                     {bad: memoryUse("kick", 751), good: memoryUse("kick", 750)},
 	"KickMemoryNearLimit, of another program": {bad: memoryUse("kick", 999), good: memoryUse("other", 999)},
 	"KickOutOfMemory": {
 		bad:  lastTermination("kick-7d4b-x", "OOMKilled", "0x50 1x10"),

@@ -39,7 +39,7 @@ groups:
       description: Workloads are not restarted meanwhile, or restarts are not checked. kubectl kick doctor shows the error.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickcannotprocesschanges
   - alert: KickMemoryNearLimit
-    expr: go_gc_heap_live_bytes > 0.7 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
+    expr: go_gc_heap_live_bytes > 0.75 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
     for: 5m
     labels:
       severity: warning

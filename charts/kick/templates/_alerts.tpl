@@ -42,7 +42,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: Workloads are not restarted meanwhile, or restarts are not checked. kubectl kick doctor shows the error.
     runbook_url: {{ $runbook }}kickcannotprocesschanges
 - alert: KickMemoryNearLimit
-  expr: go_gc_heap_live_bytes > 0.7 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
+  expr: go_gc_heap_live_bytes > 0.75 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
   for: 5m
   labels:
     severity: warning
