@@ -1,7 +1,7 @@
 // Package kubectl is the plugin `kubectl kick`. It shows what KICK waits for and why, and requests restarts. It gathers
 // facts and decides with the same code as the controllers. It writes only KickRequests and the annotation that requests a
-// test message. It reads the values of Secrets and ConfigMaps only for --expect and --old-value-file, and for the options that Reloader
-// publishes.
+// test message. It reads Secrets and ConfigMaps to check their keys, for --expect and --old-value-file, and for the options that Reloader
+// publishes. It prints no value.
 package kubectl
 
 import (
