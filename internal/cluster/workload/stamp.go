@@ -73,7 +73,7 @@ func (c *Client) patch(ctx context.Context, checked *Workload, value, record str
 	if !ok || stored.Stamp() != value {
 		return ErrStampDropped
 	}
-	if err := c.releaseOwnership(ctx, stored); client.IgnoreNotFound(err) != nil { // The restart has started despite the error.
+	if err := client.IgnoreNotFound(c.releaseOwnership(ctx, stored)); err != nil { // The restart has started despite the error.
 		logr.FromContextOrDiscard(ctx).Error(err, "KICK still owns the restartedAt annotation, so a server-side apply of another value "+
 			"needs --force-conflicts")
 	}

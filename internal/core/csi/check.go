@@ -172,7 +172,8 @@ func (m mount) check(watched bool) (stale bool, unverifiable string) {
 	rotatedAtStart := at.Equal(started) && !m.status.CreatedAt.Before(m.CreatedAt)
 	stale = at.After(started) || rotatedAtStart
 	if stale && m.mountedTwice && !watched {
-		return false, textutil.JoinParts("the Pods mount it twice, so only the KICK controller can detect a rotation", "see the KickRequest")
+		return false, textutil.JoinParts("the Pods mount it twice, so only the KICK controller can detect a rotation",
+			"see the KickRequest")
 	}
 	return stale, unverifiable
 }
