@@ -37,7 +37,7 @@ func (c *Controller) blocksFollowers(ctx context.Context, key source.Key) (bool,
 }
 
 // followerNamespaces lists the namespaces that rely on the trials of a source. If the policy of a trial is gone, that may be any namespace,
-// because the policy may return under another name.
+// because the policy may return under another name. A namespace with the same content may have left the policy only for a moment.
 func (c *Controller) followerNamespaces(ctx context.Context, key source.Key, trials canary.Trials) (namespaces []string, err error) {
 	stored, err := c.Resolver.ListPolicies(ctx, key.Namespace)
 	if err != nil {
@@ -55,9 +55,22 @@ func (c *Controller) followerNamespaces(ctx context.Context, key source.Key, tri
 		if err != nil {
 			return nil, err
 		}
-		namespaces = append(namespaces, selected...)
+		namespaces = slices.Concat(namespaces, selected, c.namespacesWithSameContent(key))
 	}
 	return namespaces, nil
+}
+
+// namespacesWithSameContent lists the namespaces whose copy of a source has one of the versions on record for that source.
+func (c *Controller) namespacesWithSameContent(key source.Key) []string {
+	record := c.Ledger.Get(key)
+	return slices.DeleteFunc(c.Ledger.Namespaces(), func(namespace string) bool {
+		copied := c.Ledger.Get(source.Key{Namespace: namespace, Source: key.Source})
+		if record == nil || copied == nil {
+			return true
+		}
+		_, had := record.LastPeriodWith(copied.Fingerprint)
+		return !had && !slices.Equal(record.Fingerprint, copied.Fingerprint)
+	})
 }
 
 // followerCopy describes a copy of a shared source. used is false if no workload could wait for a change of the copy.

@@ -89,6 +89,14 @@ func TestTheFailureInADeletedNamespaceStaysWhileItsFollowerIsOutOfSight(t *testi
 			s.c.advance(time.Hour)
 			s.c.setClusterPolicy("renamed", spec)
 		},
+		"the policy does not select the follower's namespace for a while": func(s *scenario) {
+			spec := s.c.objects[address{"ClusterKickPolicy", "copies"}].(*v1alpha1.ClusterKickPolicy).Spec
+			mistyped := spec
+			mistyped.NamespaceSelector = metav1.LabelSelector{MatchLabels: map[string]string{"typo": "yes"}}
+			s.c.setClusterPolicy("copies", mistyped)
+			s.c.advance(time.Hour)
+			s.c.setClusterPolicy("copies", spec)
+		},
 		"the copy is created again": func(s *scenario) {
 			s.c.remove(s.w.localSource(db))
 			s.c.advance(time.Hour)
