@@ -248,6 +248,15 @@ func TestTheManagerLearnsTheMemoryLimitOfItsContainer(t *testing.T) {
 	}
 }
 
+func TestTheDefaultMemoryRequestDoesNotExceedTheLimit(t *testing.T) {
+	for limit, want := range map[string]string{"64Mi": "64Mi", "95Mi": "95Mi", "100M": "100M", "100Mi": "96Mi", "1Gi": "96Mi", "null": "96Mi"} {
+		manager := deployment(t, `resources: {limits: {memory: `+limit+`}}`).Spec.Template.Spec.Containers[0]
+		if got := manager.Resources.Requests.Memory().String(); got != want {
+			t.Errorf("with the limit %s the request is %s, want %s", limit, got, want)
+		}
+	}
+}
+
 func TestTheImageTagDefaultsToTheChartVersion(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("a", 64)
 	for values, want := range map[string]string{

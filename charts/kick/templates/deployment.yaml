@@ -199,7 +199,12 @@ spec:
             port: health
           periodSeconds: 5
           timeoutSeconds: 5
-        {{- with .Values.resources }}
+        {{- with deepCopy (default dict .Values.resources) }}
+        {{- /* The default request must not exceed a small limit, or the API server refuses the Deployment. */}}
+        {{- $limit := dig "limits" "memory" "" . | toString }}
+        {{- if and (eq (dig "requests" "memory" "" . | toString) "96Mi") (regexMatch "^(([1-8][0-9]|9[0-5])Mi|([1-9][0-9]|100)M)$" $limit) }}
+        {{- $_ := set .requests "memory" $limit }}
+        {{- end }}
         resources:
           {{- toYaml . | nindent 10 }}
         {{- end }}
