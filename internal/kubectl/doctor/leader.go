@@ -36,6 +36,9 @@ func checkLeader(ctx context.Context, c *checker) {
 		case found.Unknown != "":
 			c.report(Problem, "run kubectl kick doctor as an administrator", "cannot tell whether KICK works: %s", found.Unknown)
 			return
+		case answer.NotPermitted:
+			c.report(Problem, "run kubectl kick doctor as an administrator", "KICK seems not to be running: %s", found.NotRunning)
+			return
 		case found.NotRunning == "":
 			c.hasLeader = true
 			c.ok(singleReplica)

@@ -137,6 +137,8 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return result, err
 	case result.done:
 		return result, w.checkForbiddenSecrets(ctx, input.Facts.Pods)
+	case input.Request != nil && input.Request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing: // Its message names a Pod.
+		return result, nil
 	default:
 		result.crashing = crashingPods(input.Facts.Pods)
 		return result, nil
