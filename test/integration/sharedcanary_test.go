@@ -35,6 +35,7 @@ func tenants(ctx context.Context, stage string, count, failingCount int) (all []
 	}
 	for i, namespace := range slices.Sorted(slices.Values(namespaces)) {
 		t := tenant{namespace, configMap(namespace, "ca-bundle", "first"), deployment(namespace, "web", envFromConfigMap("ca-bundle"))}
+		t.bundle.Data["stage"] = stage // A failed trial outlasts its policy, and would block equal content in the next spec.
 		if i < failingCount {
 			unready(&t.web.Spec.Template)
 		}
