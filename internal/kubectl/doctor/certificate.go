@@ -133,8 +133,10 @@ func issuerFix(c *checker, externalFix string) string {
 func checkCertManager(ctx context.Context, c *checker) bool {
 	var list certmanagerv1.CertificateList
 	err := c.Client.List(ctx, &list, client.InNamespace(c.Namespace))
-	switch {
-	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
+	switch withoutCertManager := meta.IsNoMatchError(err) || apierrors.IsNotFound(err); {
+	case withoutCertManager && c.manager == nil: // Only the manager's settings show whether it issues its own certificate.
+		return false
+	case withoutCertManager:
 		c.ok("cert-manager is not installed, so you provide the webhook certificate; check its expiry date in your Secret")
 		return false
 	case c.reportError(err, "cert-manager's Certificates"):

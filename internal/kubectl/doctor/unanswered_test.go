@@ -38,9 +38,14 @@ func TestASilentWebhookIsNoMissingPermission(t *testing.T) {
 }
 
 func TestAUserWhoCannotReadKICKsSettingsAsksWhetherItNeedsALeader(t *testing.T) {
-	for want, answer := range map[doctor.Status]connection.Health{
-		doctor.OK:      {},
-		doctor.Problem: {Unknown: "its webhook does not answer"},
+	for _, tc := range []struct {
+		answer connection.Health
+		status doctor.Status
+		detail string
+	}{
+		{connection.Health{}, doctor.OK, "leader election is disabled"},
+		{connection.Health{Unknown: "its webhook does not answer"}, doctor.Problem, "there is no leader"},
+		{connection.Health{NotPermitted: true}, doctor.Problem, "KICK seems not to be running"},
 	} {
 		h := healthy(t)
 		in := h.input(t)
@@ -51,10 +56,22 @@ func TestAUserWhoCannotReadKICKsSettingsAsksWhetherItNeedsALeader(t *testing.T) 
 		})
 		later := in.Now().Add(time.Hour)
 		in.Now = func() time.Time { return later }
-		in.AskForHealth = func() (string, connection.Health) { return "shop", answer }
+		in.AskForHealth = func() (string, connection.Health) { return "shop", tc.answer }
 		results := doctor.Run(t.Context(), in)
-		if got := results[slices.IndexFunc(results, func(r doctor.Result) bool { return r.Check == "Leader" })]; got.Status != want {
-			t.Errorf("with the answer %+v: %+v", answer, got)
+		got := results[slices.IndexFunc(results, func(r doctor.Result) bool { return r.Check == "Leader" })]
+		if got.Status != tc.status || !strings.HasPrefix(got.Detail, tc.detail) {
+			t.Errorf("with the answer %+v: %+v", tc.answer, got)
+		}
+	}
+}
+
+func TestAUserWhoCannotReadKICKsSettingsIsNotToldToProvideACertificate(t *testing.T) {
+	h := healthy(t)
+	h.noCertManager = true
+	h.forbiddenKinds["deployments"] = true
+	for _, result := range doctor.Run(t.Context(), h.input(t)) {
+		if strings.Contains(result.Detail, "you provide the webhook certificate") {
+			t.Errorf("got %+v", result)
 		}
 	}
 }
