@@ -29,6 +29,12 @@ func registration(bundle string) *admissionv1.ValidatingWebhookConfiguration {
 func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
 	ours := newKeyPair(t, "kick-webhook.kick-system.svc")
 	elsewhere := newKeyPair(t, "kick-webhook.default.svc")
+	withSecond := func(bundle, service string) *admissionv1.ValidatingWebhookConfiguration {
+		registered := registration(ours.authority)
+		registered.Webhooks = append(registered.Webhooks, registration(bundle).Webhooks...)
+		registered.Webhooks[1].ClientConfig.Service.Name = service
+		return registered
+	}
 	for name, tc := range map[string]struct {
 		serving    keyPair
 		registered *admissionv1.ValidatingWebhookConfiguration
@@ -39,6 +45,9 @@ func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
 		"the CA of another":       {ours, registration(elsewhere.authority), "unknown authority"},
 		"a name that is not ours": {elsewhere, registration(elsewhere.authority), "not kick-webhook.kick-system.svc"},
 		"no registration":         {ours, nil, "not found"},
+		"two equal webhooks":      {ours, withSecond(ours.authority, "kick-webhook"), ""},
+		"a second CA":             {ours, withSecond(elsewhere.authority, "kick-webhook"), "unknown authority"},
+		"a second Service":        {ours, withSecond(ours.authority, "other"), "not other.kick-system.svc"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			objects := []client.Object{}

@@ -88,24 +88,40 @@ func (t *WebhookTrust) Verify(ctx context.Context) error {
 	if err := t.Live.Get(ctx, types.NamespacedName{Name: t.Configuration}, registered); err != nil {
 		return fmt.Errorf("read the ValidatingWebhookConfiguration: %w", err)
 	}
-	for i := range registered.Webhooks {
-		if err := t.handshake(ctx, &registered.Webhooks[i]); err != nil {
-			return fmt.Errorf("the caBundle of webhook %s does not trust the webhook's certificate: %w", registered.Webhooks[i].Name, err)
+	verified := map[tlsSettings]bool{}
+	for _, hook := range registered.Webhooks {
+		settings := tlsSettingsOf(hook.ClientConfig)
+		if verified[settings] {
+			continue
 		}
+		if err := t.handshake(ctx, settings); err != nil {
+			return fmt.Errorf("the caBundle of webhook %s does not trust the webhook's certificate: %w", hook.Name, err)
+		}
+		verified[settings] = true
 	}
 	return nil
 }
 
+// tlsSettings say how the API server verifies the certificate of a webhook. Usually all of KICK's webhooks have the same settings.
+type tlsSettings struct {
+	caBundle, serverName string
+}
+
+func tlsSettingsOf(config admissionv1.WebhookClientConfig) tlsSettings {
+	settings := tlsSettings{caBundle: string(config.CABundle)}
+	if service := config.Service; service != nil {
+		settings.serverName = service.Name + "." + service.Namespace + ".svc"
+	}
+	return settings
+}
+
 // handshake opens a connection to this replica the way the API server does for a webhook.
-func (t *WebhookTrust) handshake(ctx context.Context, hook *admissionv1.ValidatingWebhook) error {
+func (t *WebhookTrust) handshake(ctx context.Context, settings tlsSettings) error {
 	rootCAs := x509.NewCertPool()
-	if !rootCAs.AppendCertsFromPEM(hook.ClientConfig.CABundle) {
+	if !rootCAs.AppendCertsFromPEM([]byte(settings.caBundle)) {
 		return errors.New("it contains no CA certificate yet")
 	}
-	dialer := tls.Dialer{Config: &tls.Config{RootCAs: rootCAs, MinVersion: tls.VersionTLS12}}
-	if service := hook.ClientConfig.Service; service != nil {
-		dialer.Config.ServerName = service.Name + "." + service.Namespace + ".svc"
-	}
+	dialer := tls.Dialer{Config: &tls.Config{RootCAs: rootCAs, ServerName: settings.serverName, MinVersion: tls.VersionTLS12}}
 	connection, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort("localhost", strconv.Itoa(t.Port)))
 	if err != nil {
 		return err
