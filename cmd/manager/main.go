@@ -47,6 +47,7 @@ func run(o options) error {
 	if o.pprofAddress == "" || o.pprofAddress == "0" {
 		process.StopMemoryProfiling()
 	}
+	process.RelaxTimers()
 	ctx := ctrl.SetupSignalHandler()
 	telemetry.SetLogger(telemetry.NewLogger(ctx, o.logging, o.namespace))
 	probes, err := readiness.ServeProbes(o.probeAddress)

@@ -1,4 +1,4 @@
-// Package process holds the manager's process-wide settings: the node's clock, the tuning of the garbage collector, and the restart of the
+// Package process holds the manager's process-wide settings: the node's clock, the tuning of the runtime, and the restart of the
 // process after it loses the leader election.
 package process
 
