@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/kick-dev/kick/controllers/queue"
@@ -37,7 +36,7 @@ func (c *Controller) recordBaselines(ctx context.Context, key source.Key) error 
 		return err
 	}
 	read := make([]*sourcerecord.Record, len(others))
-	workqueue.ParallelizeUntil(ctx, min(baselineReads, c.Workers), len(others), func(i int) {
+	inParallel(ctx, min(baselineReads, c.Workers), len(others), func(i int) {
 		read[i], _, _ = c.read(ctx, others[i], nil) // An unreadable source reports its error in its own reconcile.
 	})
 	records := map[sourceref.Source]sourcerecord.Record{key.Source: *first}

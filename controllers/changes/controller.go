@@ -12,7 +12,6 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -239,7 +238,7 @@ func (c *Controller) deliver(
 ) error {
 	errs := make([]error, len(consumers))
 	defer c.Restarts.Enqueue(c.Restarts.ReserveForDegraded(consumers)...)
-	workqueue.ParallelizeUntil(ctx, min(maxParallelRequests, c.Workers), len(consumers), func(i int) {
+	inParallel(ctx, min(maxParallelRequests, c.Workers), len(consumers), func(i int) {
 		target := consumers[i].Workload
 		reference := target.Reference(key.Source)
 		if changedAt, _ := facts.ChangeFor(consumers[i].Policy, reference, metadata, record); changedAt.Equal(record.LastChange()) {

@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 type rule = queue.Rule[source.Key]
@@ -99,16 +100,21 @@ func (c *Controller) sourcesForPolicy(ctx context.Context, object client.Object)
 }
 
 func (c *Controller) sourcesOf(ctx context.Context, workloads ...*workload.Workload) (keys []source.Key, err error) {
+	policiesIn := map[string][]policy.Policy{}
 	for _, w := range workloads {
-		// Without its policies, the workload still has the sources of its template.
-		effective, lookupErr := c.Resolver.EffectivePolicy(ctx, w)
-		err = errors.Join(err, lookupErr)
-		references, lookupErr := c.Resolver.References(ctx, w, effective)
+		namespace := w.Key.Namespace
+		if _, known := policiesIn[namespace]; !known {
+			// Without its policies, a workload still has the sources of its template.
+			policies, lookupErr := c.Resolver.Policies(ctx, namespace)
+			err = errors.Join(err, lookupErr)
+			policiesIn[namespace] = policies
+		}
+		references, lookupErr := c.Resolver.References(ctx, w, policy.EffectiveFor(policiesIn[namespace], w.ForPolicy()))
 		if lookupErr != nil {
 			return keys, lookupErr
 		}
 		for _, reference := range references {
-			keys = append(keys, source.Key{Namespace: w.Key.Namespace, Source: reference.Source})
+			keys = append(keys, source.Key{Namespace: namespace, Source: reference.Source})
 		}
 	}
 	return keys, err

@@ -59,9 +59,12 @@ func (c *Controller) migrateTrials(ctx context.Context) error {
 	requests := map[string][]*v1alpha1.KickRequest{}
 	for _, w := range workloads {
 		kickRequest, readErr := c.peerRequest(ctx, w.Key)
+		if err = cmp.Or(err, readErr); kickRequest == nil {
+			continue
+		}
 		effective, policyErr := c.Gatherer.Resolver.EffectivePolicy(ctx, w)
-		err = cmp.Or(err, readErr, policyErr)
-		if takesPart := effective.Canaries() > 0 || w.HasCanaryLabel(); takesPart && kickRequest != nil {
+		err = cmp.Or(err, policyErr)
+		if effective.Canaries() > 0 || w.HasCanaryLabel() {
 			requests[w.Key.Namespace] = append(requests[w.Key.Namespace], kickRequest)
 		}
 	}
