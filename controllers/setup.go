@@ -158,7 +158,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	podWatcher := podwatch.NewWatcher(metadataClient, clock.RealClock{})
 	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)
 	argoRollouts := argocache.NewCache(optionalKinds, options.WatchNamespaces)
-	writer, err := apiserver.WithMetadataOnlyUpdates(mgr.GetClient(), mgr.GetConfig(), mgr.GetHTTPClient())
+	writer, err := apiserver.WithMetadataOnlyResponses(mgr.GetClient(), mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
@@ -32,7 +33,7 @@ func (l *lastResponse) RoundTrip(request *http.Request) (*http.Response, error) 
 	return response, err
 }
 
-var _ = Describe("An update that asks for a response with only metadata", onEveryVersion, func() {
+var _ = Describe("A write that asks for a response with only metadata", onEveryVersion, func() {
 	var (
 		brief  client.Client
 		ledger *v1alpha1.KickLedger
@@ -43,7 +44,7 @@ var _ = Describe("An update that asks for a response with only metadata", onEver
 		connections, err := rest.HTTPClientFor(config)
 		Expect(err).NotTo(HaveOccurred())
 		answer = &lastResponse{next: connections.Transport}
-		brief, err = apiserver.WithMetadataOnlyUpdates(k8s, config, &http.Client{Transport: answer})
+		brief, err = apiserver.WithMetadataOnlyResponses(k8s, config, &http.Client{Transport: answer})
 		Expect(err).NotTo(HaveOccurred())
 		ledger = &v1alpha1.KickLedger{ObjectMeta: metav1.ObjectMeta{Namespace: newNamespace(ctx), Name: "shop"}, SourceNamespace: "shop"}
 		create(ctx, ledger)
@@ -62,7 +63,31 @@ var _ = Describe("An update that asks for a response with only metadata", onEver
 		Expect(stored.ManagedFields).To(ContainElement(HaveField("Manager", "writer")))
 	})
 
+	It("gives the creator of an object the metadata that the API server has added", func(ctx SpecContext) {
+		created := &v1alpha1.KickLedger{ObjectMeta: metadata(ledger.Namespace, "new"), SourceNamespace: "warehouse"}
+		Expect(brief.Create(ctx, created.DeepCopy(), client.DryRunAll)).To(Succeed())
+		Expect(brief.Create(ctx, created)).To(Succeed())
+		Expect(string(answer.text)).To(And(ContainSubstring("protobuf"), Not(ContainSubstring("warehouse"))))
+		var stored v1alpha1.KickLedger
+		Expect(k8s.Get(ctx, client.ObjectKeyFromObject(created), &stored)).To(Succeed())
+		stored.ManagedFields = nil
+		Expect(created.ObjectMeta).To(BeComparableTo(stored.ObjectMeta))
+		Expect(stored.SourceNamespace).To(Equal("warehouse"))
+	})
+
+	It("fails with the cause of the API server in a terminating namespace", func(ctx SpecContext) {
+		change(ctx, ledger, func(l *v1alpha1.KickLedger) { l.Finalizers = []string{"example.com/keep"} })
+		defer change(ctx, ledger, func(l *v1alpha1.KickLedger) { l.Finalizers = nil })
+		Expect(k8s.Delete(ctx, &corev1.Namespace{ObjectMeta: metadata("", ledger.Namespace)})).To(Succeed())
+		Eventually(func() error {
+			return brief.Create(ctx, &v1alpha1.KickLedger{ObjectMeta: metadata(ledger.Namespace, "late"), SourceNamespace: "shop"}, client.DryRunAll)
+		}).Should(MatchError(func(err error) bool { return apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) }, "terminating"))
+	})
+
 	It("fails with the reason and the message of the API server", func(ctx SpecContext) {
+		duplicate := &v1alpha1.KickLedger{ObjectMeta: metadata(ledger.Namespace, ledger.Name), SourceNamespace: "shop"}
+		Expect(brief.Create(ctx, duplicate)).To(MatchError(apierrors.IsAlreadyExists, "IsAlreadyExists"))
+
 		outdated := ledger.DeepCopy()
 		ledger.SourceNamespace = "other"
 		Expect(brief.Update(ctx, ledger)).To(Succeed())
