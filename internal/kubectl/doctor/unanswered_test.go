@@ -45,6 +45,7 @@ func TestAUserWhoCannotReadKICKsSettingsAsksWhetherItNeedsALeader(t *testing.T) 
 	}{
 		{connection.Health{}, doctor.OK, "leader election is disabled"},
 		{connection.Health{Unknown: "its webhook does not answer"}, doctor.Problem, "there is no leader"},
+		{connection.Health{Unknown: "the request timed out"}, doctor.Problem, "cannot tell whether KICK works"},
 		{connection.Health{NotPermitted: true}, doctor.Problem, "KICK seems not to be running"},
 	} {
 		h := healthy(t)
