@@ -9,7 +9,7 @@ import (
 const timerSlack = time.Millisecond
 
 // RelaxTimers lets the kernel wake the threads of the process less often. Whenever an idle Go program gets work, such as a response of the
-// API server, the runtime's monitor thread goes back to polling every 20 µs. Network events are not delayed.
+// API server, the runtime's monitor thread goes back to polling every 20 µs.
 //
 // A build with cgo, or a sandbox without this system call, keeps the default and only uses more CPU time.
 func RelaxTimers() {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -39,19 +40,24 @@ func watchResponse(t *testing.T, code int, body string) (watch.Interface, error)
 }
 
 func TestTheWatchOfRequestsSkipsNoEventSilently(t *testing.T) {
-	const added = `{"type":"ADDED","object":{"metadata":{"resourceVersion":"7"}}}` + "\n"
+	const added = `{"type":"ADDED","object":{"metadata":{"resourceVersion":"7"}}}`
+	const expired = `{"status":"Failure","reason":"Expired","code":410}`
+	lines := func(events ...string) string { return strings.Join(events, "\n") + "\n" }
+	undecodable := []string{"ERROR InternalError"}
 	for name, tc := range map[string]struct {
 		stream string
 		want   []string
 	}{
-		"a bookmark":      {added + `{"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"9"}}}`, []string{"ADDED 7", "BOOKMARK 9"}},
-		"sorted keys":     {`{"object":{"metadata":{"resourceVersion":"8"},"newField":1},"type":"DELETED"}`, []string{"DELETED 8"}},
-		"an old version":  {`{"type":"ERROR","object":{"status":"Failure","reason":"Expired","code":410}}`, []string{"ERROR Expired"}},
-		"a cut stream":    {added + added[:30], []string{"ADDED 7"}},
-		"an unknown type": {`{"type":"MOVED","object":{}}` + added, []string{"ERROR InternalError"}},
-		"a wrong field":   {`{"type":"MODIFIED","object":{"status":1}}` + added, []string{"ERROR InternalError"}},
-		"no object":       {`{"type":"MODIFIED","object":null}` + added, []string{"ERROR InternalError"}},
-		"no JSON":         {`<html>`, []string{"ERROR InternalError"}},
+		"a bookmark":      {lines(added, strings.Replace(added, "ADDED", "BOOKMARK", 1)), []string{"ADDED 7", "BOOKMARK 7"}},
+		"a long line":     {lines(strings.Repeat(" ", 2<<20) + added), []string{"ADDED 7"}},
+		"a new field":     {lines(`{"type":"DELETED","object":{"metadata":{"resourceVersion":"8"},"new":1}}`), []string{"DELETED 8"}},
+		"an old version":  {lines(`{"type":"ERROR","object":` + expired + `}`), []string{"ERROR Expired"}},
+		"sorted keys":     {lines(`{"object":` + expired + `,"type":"ERROR"}`), []string{"ERROR Expired"}},
+		"a cut stream":    {lines(added) + added[:30], []string{"ADDED 7"}},
+		"an unknown type": {lines(strings.Replace(added, "ADDED", "MOVED", 1), added), undecodable},
+		"a wrong field":   {lines(`{"type":"ADDED","object":{"metadata":{"resourceVersion":"6"},"status":1}}`, added), undecodable},
+		"no object":       {lines(`{"type":"MODIFIED","object":null}`, added), undecodable},
+		"no JSON":         {lines(`<html>`), undecodable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			watcher, err := watchResponse(t, http.StatusOK, tc.stream)
