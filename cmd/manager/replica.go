@@ -155,7 +155,8 @@ func (r *replica) withTracking(next workload.NewInformer) workload.NewInformer {
 func (r *replica) withRequestWatch(next workload.NewInformer) workload.NewInformer {
 	return func(lists cache.ListerWatcher, example runtime.Object, resync time.Duration, indexes cache.Indexers) cache.SharedIndexInformer {
 		if _, ofRequests := example.(*v1alpha1.KickRequest); ofRequests && len(r.options.watchNamespaces) == 0 {
-			lists = &cache.ListWatch{ListWithContextFunc: cache.ToListerWithContext(lists).ListWithContext, WatchFuncWithContext: r.watchRequests}
+			list := cache.ToListerWithContext(lists).ListWithContext
+			lists = &cache.ListWatch{ListWithContextFunc: list, WatchFuncWithContext: r.watchRequests}
 		}
 		return next(lists, example, resync, indexes)
 	}

@@ -21,5 +21,6 @@ func newRESTClient(kind string, config *rest.Config, httpClient *http.Client) (r
 	}
 	config = rest.CopyConfig(config)
 	config.WarningHandlerWithContext = log.NewKubeAPIWarningLogger(log.KubeAPIWarningLoggerOptions{})
-	return apiutil.RESTClientForGVK(v1alpha1.GroupVersion.WithKind(kind), true, false, config, serializer.NewCodecFactory(scheme), httpClient)
+	codecs := serializer.NewCodecFactory(scheme)
+	return apiutil.RESTClientForGVK(v1alpha1.GroupVersion.WithKind(kind), true, false, config, codecs, httpClient)
 }
