@@ -292,14 +292,14 @@ BENCH_JSON ?= bin/bench.json
 # AGAINST names a commit whose manager is measured in turn with this one.
 AGAINST ?=
 
-# How many random histories, of how many steps on average.
-SOAK_CHECKS ?= 3000
+# How many clean histories and how many hostile ones, of how many steps on average.
+SOAK_CHECKS ?= 300
 SOAK_STEPS ?= 300
 
 .PHONY: soak-model
-soak-model: ## Run many more random histories of a model cluster than `go test` does (SOAK_CHECKS=…, SOAK_STEPS=…)
-	go test -count=1 -timeout 6h -v -run TestPromises ./test/histories \
-	  -rapid.checks=$(SOAK_CHECKS) -rapid.steps=$(SOAK_STEPS) -rapid.seed=0
+soak-model: ## Run random histories of a model cluster with new seeds, on all cores (SOAK_CHECKS=…, SOAK_STEPS=…)
+	go test -c -o bin/histories.test ./test/histories
+	go run ./test/histories/soak -binary bin/histories.test -checks $(SOAK_CHECKS) -steps $(SOAK_STEPS)
 
 # How long things happen at random on the testbed, and the seed of a run that is to be repeated.
 SOAK_TIME ?= 20m

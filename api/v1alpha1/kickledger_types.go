@@ -268,6 +268,11 @@ type Trial struct {
 	// +optional
 	Troubled bool `json:"troubled,omitempty"`
 
+	// downBefore is true if the canary already had a Pod down when the trial began, and no earlier trial explained that.
+	//
+	// +optional
+	DownBefore bool `json:"downBefore,omitempty"`
+
 	// stamp identifies the restart that began the trial. It is empty if the Pods got the change in another way.
 	//
 	// +optional

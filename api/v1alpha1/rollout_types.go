@@ -56,6 +56,11 @@ type Rollout struct {
 	// +optional
 	Soaking bool `json:"soaking,omitempty"`
 
+	// soakingSince is since when a canary has been soaking without a failing Pod. A Pod that scaling adds later does not extend the soak.
+	//
+	// +optional
+	SoakingSince *metav1.Time `json:"soakingSince,omitempty"`
+
 	// blockedOnDelete is true while the request shows RolloutBlocked and the update strategy is OnDelete. No deadline ends such a restart,
 	// so it does not count toward the concurrency limits.
 	//
@@ -189,6 +194,15 @@ type Health struct {
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MaxLength=253
 	Unready []string `json:"unready,omitempty"`
+
+	// starting repeats the entries of unready whose Pod had not failed, for example because it was waiting for a node. If the replacement
+	// of such a Pod fails, the restart fails.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=253
+	Starting []string `json:"starting,omitempty"`
 }
 
 // ArgoRelease identifies a release of an Argo Rollout, which is an update of its Pod template.

@@ -1,6 +1,7 @@
 package restarts
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -60,7 +61,7 @@ func (w *canaryWaiters) waitersToEnqueue(key workload.Key, before []canary.Peer)
 	delete(w.clusterWide, key)
 	if w.awaited[key] == nil {
 		delete(w.awaited, key)
-	} else if slices.Equal(before, w.awaited[key]) {
+	} else if reflect.DeepEqual(before, w.awaited[key]) {
 		return nil
 	}
 	return w.waitersOfLocked(key.ID())

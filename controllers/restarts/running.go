@@ -1,7 +1,6 @@
 package restarts
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -25,7 +24,6 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 		return nil, err
 	}
 	running := claims{}
-	unrecorded := map[string]*gate.Usage{}
 	for _, target := range workloads {
 		kickRequest, err := c.peerRequest(ctx, target.Key)
 		if err != nil {
@@ -44,15 +42,7 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 			return nil, err
 		}
 		claim.Stalled = requeststatus.IsStalled(statusOf(kickRequest))
-		// An editor can imitate KICK's stamp, so stamps alone get no more than the share of their namespace.
-		if hold.Reason == place.Unrecorded {
-			usage := cmp.Or(unrecorded[claim.Namespace], &gate.Usage{ClusterLimit: c.limiter.usage.ClusterLimit})
-			unrecorded[claim.Namespace] = usage
-			if !usage.Allows(claim) {
-				continue
-			}
-			usage.Set(target.Key.ID(), claim)
-		}
+		claim.Unrecorded = hold.Reason == place.Unrecorded
 		running[target.Key] = claim
 	}
 	return running, nil
@@ -68,6 +58,7 @@ func (r *reconciliation) readPlace(ctx context.Context, status *v1alpha1.KickReq
 	claim, err := r.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target)
 	if err == nil {
 		claim.Stalled = requeststatus.IsStalled(status)
+		claim.Unrecorded = true
 		r.limiter.hold(target.Key, claim)
 	}
 	return err

@@ -39,8 +39,12 @@ func (r *reconciliation) reportTransition(ctx context.Context, old, stored *v1al
 		r.Events.DryRun(target.Object(), stored)
 	}
 	stalled := requeststatus.IsStalled(&stored.Status)
-	if becameStalled := stalled && !requeststatus.IsStalled(&old.Status); transitioned || becameStalled {
+	becameStalled := stalled && !requeststatus.IsStalled(&old.Status)
+	if transitioned || becameStalled {
 		logMove(ctx, &old.Status, &stored.Status)
+	}
+	if notable := transitioned && !dryRun && shouldEmitEvent(phase, before, after); notable || becameStalled {
+		r.Events.RequestStatusChanged(target.Object(), stored, after.Reason, after.Message, stalled)
 	}
 	if !transitioned {
 		return
@@ -54,9 +58,6 @@ func (r *reconciliation) reportTransition(ctx context.Context, old, stored *v1al
 	case v1alpha1.PhaseFailed:
 		r.Metrics.RecordRestart(target.Key.Kind, report.OutcomeFailed)
 	default:
-	}
-	if !dryRun && shouldEmitEvent(phase, before, after) {
-		r.Events.RequestStatusChanged(target.Object(), stored, after.Reason, after.Message, stalled)
 	}
 }
 

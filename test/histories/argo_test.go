@@ -49,7 +49,7 @@ func (w *workload) syncArgoRollout(current *revision) {
 	for _, r := range w.revisions { // This loop is the ReplicaSet controller.
 		pods := podsOf(w.live(), r)
 		for range int(r.replicas) - len(pods) {
-			w.createPod(r, 0)
+			w.createReplica(r)
 		}
 		for ; len(pods) > int(r.replicas); pods = podsOf(w.live(), r) {
 			w.deletePod(pods[max(0, slices.IndexFunc(pods, func(p *pod) bool { return !p.ready }))])

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -79,6 +80,11 @@ func TestARestartThatStaysOutOfSyncBecomesStalled(t *testing.T) {
 		if reasonOf(status) != v1alpha1.ReasonOutOfSync || meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled) != want {
 			t.Errorf("want stalled %t, got %+v", want, status.Conditions)
 		}
+	}
+	s.replaceLeader()
+	s.c.advance(time.Hour)
+	if !slices.Equal(s.c.warnings, []string{"KickBlocked"}) {
+		t.Errorf("the warnings are %v", s.c.warnings)
 	}
 	s.c.setFluxState(s.w.key, inSync)
 	s.c.advance(time.Hour)

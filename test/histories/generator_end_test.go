@@ -9,12 +9,15 @@ import (
 )
 
 // end stops the faults and opens the gates. It writes no source that has good content, because a further change would hide a loss. Neither
-// does it touch an open policy, because that would hide a missing requeue.
+// does it touch an open policy, because that would hide a missing requeue. Only a history with a wreck does both.
 func (g *generator) end() {
 	c := g.c
 	c.failOneIn = 0
 	c.kubeletLag = 0
 	c.deniesRestarts = false
+	for _, w := range c.workloads {
+		w.onRestart = nil
+	}
 	g.leaveOneManager()
 	if noted := g.trace.Policies[len(g.trace.Policies)-1]; noted.Suspended || noted.DryRun {
 		spec := g.policy
@@ -27,8 +30,12 @@ func (g *generator) end() {
 	for _, name := range c.sortedSources() {
 		g.writeCleanly(name, g.repair)
 	}
+	if g.hasWreck {
+		g.rotateBeforeRepairs()
+	}
 	for _, w := range c.sortedWorkloads() {
 		w.updateSpec(func(s *workloadSpec) {
+			s.id.imageCrashes = false
 			s.partition = 0
 			s.replicas = max(1, s.replicas)
 		})

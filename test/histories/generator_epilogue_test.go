@@ -34,6 +34,7 @@ func (g *generator) finishRollouts(workloads []*workload) {
 	for range len(workloads) + 1 {
 		g.passCalmly(10 * time.Minute)
 		for _, w := range workloads {
+			w.setReleasePhase(promoted)
 			w.followAdvice()
 		}
 	}
@@ -52,6 +53,7 @@ func (g *generator) openAllGates(canaries int32) {
 		spec.Restart.CanaryNamespaces = nil
 	}
 	spec.Restart.Canary = canaries
+	spec.Restart.CanarySoak = g.policy.Restart.CanarySoak
 	g.applyPolicy(spec, judge.Policy{Canary: canaries > 0, Shared: len(spec.Restart.SharedSources) > 0})
 	g.passCalmly(10 * time.Minute)
 }
@@ -59,10 +61,27 @@ func (g *generator) openAllGates(canaries int32) {
 // rotateAtRest replaces every value, while only the change itself can wake a workload.
 func (g *generator) rotateAtRest() {
 	g.openAllGates(0)
+	g.rotateAll()
+	g.finishRollouts(g.c.sortedWorkloads())
+}
+
+func (g *generator) rotateAll() {
 	for _, name := range g.c.sortedSources() {
 		g.writeCleanly(name, func(data map[string]string) { maps.Copy(data, g.newContent("a", "b", "c")) })
 	}
-	g.finishRollouts(g.c.sortedWorkloads())
+}
+
+// rotateBeforeRepairs replaces every value under a canary policy, while workloads are still broken, paused or scaled to zero.
+func (g *generator) rotateBeforeRepairs() {
+	workloads := g.c.sortedWorkloads()
+	g.openAllGates(1)
+	g.finishRollouts(workloads)
+	g.rotateAll()
+	change := judge.GoodChange{At: g.c.now.Add(time.Nanosecond), Before: g.trace.all()}
+	g.finishRollouts(workloads)
+	g.finishRollouts(workloads) // A broken workload holds its place until its deadline.
+	change.After = g.trace.all()
+	g.trace.GoodChanges = append(g.trace.GoodChanges, change)
 }
 
 // failCanaryAndProceed lets a canary fail for a reason of its own. A user may remove it, and then proceeds on one follower.

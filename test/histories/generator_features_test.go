@@ -14,7 +14,7 @@ import (
 
 // features lists what only some histories have. Each function prepares the cluster, and adds its actions.
 func (g *generator) features() []func(*rapid.T) {
-	return []func(*rapid.T){g.addTenants, g.addFlux, g.addHelm, g.addBudget, g.addStrategies, g.addJobs, g.addCopies}
+	return []func(*rapid.T){g.addTenants, g.addFlux, g.addHelm, g.addBudget, g.addStrategies, g.addJobs, g.addCopies, g.addWreck}
 }
 
 // addTenants gives the namespaces policies of their own, and their users overrides that the cluster policy does not accept.
@@ -92,6 +92,14 @@ func (g *generator) addStrategies(t *rapid.T) {
 		w.store()
 	}
 	g.addAction(2, g.followAdvice)
+}
+
+// addWreck adds a forgotten Deployment whose image crashes. It would block a budget, and the upgrades of a chart that wait for it.
+func (g *generator) addWreck(t *rapid.T) {
+	if g.hasWreck = !g.c.hasPDB && g.c.chart == nil; g.hasWreck {
+		spec := workloadSpec{replicas: 1, id: templateID{layout: oneOf(t, "shape", 0, 2, 5), imageCrashes: true}}
+		g.c.create(workloadKey{v1alpha1.Deployment, "forgotten"}, spec, fastTiming).parallel = true
+	}
 }
 
 func (g *generator) addJobs(*rapid.T) {

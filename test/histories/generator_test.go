@@ -35,6 +35,8 @@ type generator struct {
 	fixed, policy v1alpha1.ClusterKickPolicySpec
 	// tenants is true if the namespaces have policies of their own.
 	tenants bool
+	// hasWreck is true if one workload crashes with any content.
+	hasWreck bool
 	// valueCount numbers the values and images.
 	valueCount int
 	// oldValues are the values that rotations have set out to replace.
@@ -120,6 +122,7 @@ func (g *generator) commonActions() []action {
 	actions := []action{
 		g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.annotateSource, g.wait, g.wait, g.revoke,
 		g.deploy, g.scale, g.deletePod, g.crash, g.hang, g.togglePause, g.askForRestart, g.undoRestart, g.dropRequest, g.stopFailed,
+		g.rotateAndScale,
 		g.writePolicy, g.denyRestarts, g.replaceManager, g.slowCall, g.breakWatches, g.deployBetweenWrites, g.applyOldPlan, g.exhaustNodes,
 	}
 	if g.hostile {

@@ -45,6 +45,32 @@ func (g *generator) scale(t *rapid.T) func() {
 	return func() { w.updateSpec(func(s *workloadSpec) { s.replicas = max(replicas, s.partition+1) }) }
 }
 
+// rotateAndScale writes a value that may break one Pod of each workload. An autoscaler adds Pods during the next rollout of each workload,
+// during its soak, or when it is stuck.
+func (g *generator) rotateAndScale(t *rapid.T) func() {
+	name := g.source(t)
+	flaw := oneOf(t, "flaw", noDefect, inOnePod+crashes, inOnePod+exits, inOnePod+staysNotReady)
+	delay := millis(t, "scale after", 500, 5000, 14000, 40000, 100000)
+	added := oneOf[int32](t, "added Pods", 1, 2)
+	return func() {
+		for _, w := range g.c.workloads {
+			w.onRestart = func() {
+				w.onRestart = nil
+				g.c.after(delay, func() { w.scaleTo(min(4, w.spec.replicas+added)) })
+			}
+		}
+		g.writeCleanly(name, func(data map[string]string) {
+			g.repair(data)
+			data["a"] = g.newContent("a")["a"] + string(flaw)
+		})
+		g.c.advance(delay + time.Minute)
+	}
+}
+
+func (w *workload) scaleTo(replicas int32) {
+	w.updateSpec(func(s *workloadSpec) { s.replicas = replicas })
+}
+
 func (g *generator) togglePause(t *rapid.T) func() {
 	w := g.workload(t)
 	pauses := oneIn(t, "pauses", 3) && w.key.kind == v1alpha1.Deployment

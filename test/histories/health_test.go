@@ -19,6 +19,8 @@ const (
 	staysNotReady defect = "-unready"
 	// exits lets a container become ready before it crashes.
 	exits defect = "-exits"
+	// inOnePod precedes another defect, which then affects only the Pod with the fragileOrdinal.
+	inOnePod defect = "-one"
 )
 
 const (
@@ -44,17 +46,32 @@ func hasDefect(data map[string]string) bool {
 	return crashes.in(data) || staysNotReady.in(data) || exits.in(data)
 }
 
-// hasRead reports whether the container has started with a value that has the defect.
+// fragileOrdinal is that of the Pod that a rollout replaces last, or nearly so, because a broken Pod stops most rollouts.
+func (w *workload) fragileOrdinal() int {
+	if w.key.kind == v1alpha1.StatefulSet {
+		return 0
+	}
+	return 1
+}
+
+// hasRead reports whether the container has started with a value whose defect affects it.
 func (k *container) hasRead(d defect) bool {
-	return slices.ContainsFunc(k.reads, func(r containerRead) bool { return r.use.mode != byAPI && d.in(r.use.partOf(r.data)) })
+	return slices.ContainsFunc(k.reads, func(r containerRead) bool {
+		data := r.use.partOf(r.data)
+		spared := !k.fragile && (inOnePod + d).in(data)
+		return r.use.mode != byAPI && d.in(data) && !spared
+	})
 }
 
 // crashOnBadContent lets a container that has just started crash on bad content. Each further run reads the sources again.
 func (p *pod) crashOnBadContent(k *container) {
 	runs := crashDelay
-	if k.hasRead(exits) {
+	switch {
+	case p.revision.id.imageCrashes:
+		runs = time.Millisecond
+	case k.hasRead(exits):
 		runs = exitDelay
-	} else if !k.hasRead(crashes) {
+	case !k.hasRead(crashes):
 		return
 	}
 	restarts := k.restarts
@@ -85,6 +102,13 @@ func (p *pod) failPull(down []*container) {
 // misconfigured reports whether the Pod runs with content with which it never becomes ready.
 func (p *pod) misconfigured() bool {
 	return slices.ContainsFunc(p.containers, func(k *container) bool { return k.hasRead(staysNotReady) })
+}
+
+// broken reports whether the Pod has started with content with which it cannot stay ready.
+func (p *pod) broken() bool {
+	return p.misconfigured() || slices.ContainsFunc(p.containers, func(k *container) bool {
+		return !k.completed && slices.ContainsFunc([]defect{crashes, exits}, k.hasRead)
+	})
 }
 
 // blocksStatefulSet reports whether a broken Pod stops all updates of its StatefulSet, including the update of that Pod. Kubernetes does

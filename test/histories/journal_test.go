@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
@@ -22,6 +23,8 @@ type journal struct {
 	// writes counts KICK's writes, and events holds the reason of each of its events.
 	writes int
 	events []string
+	// warnings are the events of the type Warning.
+	warnings []string
 }
 
 const clockFormat = "15:04:05.000"
@@ -60,12 +63,16 @@ func (c *cluster) report() {
 // askJudge ends the test if the trace shows a broken promise.
 func (c *cluster) askJudge() {
 	if broken := c.trace.Broken(); len(broken) > 0 {
-		c.t.Fatalf("%s\n%s", c.recentLog(), strings.Join(broken, "\n"))
+		const mark = "\nbroken promise: " // The command soak searches for it.
+		c.t.Fatalf("%s", c.recentLog()+mark+strings.Join(broken, mark))
 	}
 }
 
 // Eventf implements events.EventRecorder.
-func (c *cluster) Eventf(_, _ runtime.Object, _, reason, _, note string, args ...any) {
+func (c *cluster) Eventf(_, _ runtime.Object, kind, reason, _, note string, args ...any) {
 	c.events = append(c.events, reason)
+	if kind == corev1.EventTypeWarning {
+		c.warnings = append(c.warnings, reason)
+	}
 	c.trace.printed(fmt.Sprintf(note, args...))
 }

@@ -29,7 +29,7 @@ func (p *pod) admit() {
 	for _, name := range s.containers() {
 		p.containers = append(p.containers, &container{
 			containerState: containerState{name: name, waitingReason: "ContainerCreating"},
-			isInit:         slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name),
+			isInit:         slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name), fragile: p.ordinal == p.w.fragileOrdinal(),
 		})
 	}
 	p.startedAt = p.w.c.now

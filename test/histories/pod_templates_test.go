@@ -122,8 +122,8 @@ type templateID struct {
 	layout int
 	image  int
 	stamp  string
-	// imageMissing is true if the image does not exist.
-	imageMissing bool
+	// imageMissing is true if the image does not exist, and imageCrashes if it fails with any content.
+	imageMissing, imageCrashes bool
 }
 
 // pullsAlways reports whether images are pulled before each run of a container.
@@ -144,6 +144,9 @@ func (w *workload) templateOf(id templateID) corev1.PodTemplateSpec {
 		c := corev1.Container{Name: name, Image: fmt.Sprintf("image:%d", id.image), ImagePullPolicy: corev1.PullIfNotPresent}
 		if id.imageMissing {
 			c.Image += "-missing"
+		}
+		if id.imageCrashes {
+			c.Image += "-crashes"
 		}
 		if id.pullsAlways() {
 			c.ImagePullPolicy = corev1.PullAlways

@@ -1,9 +1,13 @@
 package histories
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -15,7 +19,9 @@ type pod struct {
 	w        *workload
 	name     string
 	revision *revision
-	ordinal  int
+	uid      types.UID
+	// ordinal is the number of a StatefulSet's Pod or of a DaemonSet's node. A ReplicaSet's Pod has the lowest that was free.
+	ordinal int
 	// scheduledAt is when the Pod was scheduled, and startedAt when the kubelet admitted it. Both are zero until then.
 	created, scheduledAt, startedAt time.Time
 	// A deleted Pod is terminating, and keeps running until it is gone.
@@ -59,6 +65,8 @@ type container struct {
 	isInit  bool // an init container that ends
 	sidecar bool
 	pulled  bool
+	// fragile is true if a defect inOnePod affects the container.
+	fragile bool
 	// serving is true once the process can serve. A hung process has failed its liveness probe.
 	serving, hung bool
 	// backOffUntil is when the container may be started again.
@@ -101,8 +109,21 @@ func (w *workload) createPod(r *revision, ordinal int) {
 		w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now,
 		cached: map[sourceref.Source]content{}, watches: map[*manager]func(){},
 	}
+	p.uid = types.UID(p.name)
+	if w.key.kind == v1alpha1.StatefulSet {
+		p.name = fmt.Sprint(w.key.name, "-", ordinal)
+	}
 	w.pods = append(w.pods, p)
 	p.after(w.timing.schedule, p.bind)
+}
+
+// createReplica creates a Pod of a ReplicaSet.
+func (w *workload) createReplica(r *revision) {
+	ordinal := 0
+	for slices.ContainsFunc(podsOf(w.live(), r), func(p *pod) bool { return p.ordinal == ordinal }) {
+		ordinal++
+	}
+	w.createPod(r, ordinal)
 }
 
 // bind schedules the Pod to its node.

@@ -26,6 +26,7 @@ func (w *workload) listPods() []corev1.Pod {
 // object is the Pod as the API server returns it.
 func (p *pod) object() corev1.Pod {
 	object := corev1.Pod{ObjectMeta: p.w.ownedMeta(p.name, p.created), Spec: p.revision.template.Spec}
+	object.UID = p.uid
 	object.Labels = map[string]string{appsv1.ControllerRevisionHashLabelKey: p.revision.name}
 	if p.w.key.kind == v1alpha1.Deployment || p.w.isArgoRollout() {
 		owner := &object.OwnerReferences[0]

@@ -15,7 +15,7 @@ func TestPromisesInCleanHistories(t *testing.T) { checkPromises(t, false) }
 func TestPromisesInHostileHistories(t *testing.T) { checkPromises(t, true) }
 
 func checkPromises(t *testing.T, hostile bool) {
-	var histories, restarts, due, hazards, limited, proceeds int
+	var histories, restarts, due, hazards, limited, proceeds, wrecks int
 	waits := map[wait.Result]int{}
 	excused := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -31,6 +31,7 @@ func checkPromises(t *testing.T, hostile bool) {
 		histories++
 		limited += min(g.trace.Limit, 1)
 		proceeds += len(g.trace.Proceeds)
+		wrecks += len(g.trace.GoodChanges)
 		restarts += len(g.trace.Patches)
 		for result, n := range g.waits {
 			waits[result] += n
@@ -46,10 +47,10 @@ func checkPromises(t *testing.T, hostile bool) {
 	})
 	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)
-	t.Logf("%d histories with a limit that is judged, %d with a proceed", limited, proceeds)
+	t.Logf("%d histories with a limit that is judged, %d with a proceed, %d with a wreck", limited, proceeds, wrecks)
 	mostly := 2*min(limited, proceeds) > histories
 	waitsEnd := waits[wait.Verified] > waits[wait.Interrupted]
-	if tried := restarts > 0 && due > 0 && waitsEnd && mostly && hostile == (hazards > 0); usesDefaults() && !tried {
+	if tried := min(restarts, due, wrecks) > 0 && waitsEnd && mostly && hostile == (hazards > 0); usesDefaults() && !tried {
 		t.Error("the histories have not tried what they are for")
 	}
 }

@@ -1,8 +1,10 @@
 package histories
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -107,12 +109,19 @@ func (t *tracer) patched(m *manager, w *workload) {
 	if t.onPatch != nil {
 		t.onPatch(w)
 	}
+	if w.onRestart != nil {
+		w.onRestart()
+	}
 	t.Patches = append(t.Patches, judge.Patch{At: t.c.now, Workload: t.stateOf(w), All: t.all()})
 }
 
 // stored notes an object that a manager has written, in place of the given one, which is nil for none.
 func (t *tracer) stored(before, object client.Object) {
 	t.printed(string(encode(object)))
+	if ledger, isLedger := object.(*v1alpha1.KickLedger); isLedger {
+		earlier, _ := before.(*v1alpha1.KickLedger)
+		t.trialsStored(cmp.Or(earlier, &v1alpha1.KickLedger{}).Trials, ledger.Trials)
+	}
 	r, isRequest := object.(*v1alpha1.KickRequest)
 	if !isRequest {
 		return
@@ -123,6 +132,22 @@ func (t *tracer) stored(before, object client.Object) {
 	earlier, existed := before.(*v1alpha1.KickRequest)
 	if repeated := existed && earlier.Status.CompletedAt.Equal(r.Status.CompletedAt); claims && !repeated {
 		t.Successes = append(t.Successes, judge.Success{At: t.c.now, Workload: t.stateOf(w)})
+		if r.Status.Phase == v1alpha1.PhaseSucceeded {
+			t.Completions = append(t.Completions, judge.Completion{At: t.c.now, Workload: t.stateOf(w)})
+		}
+	}
+}
+
+// trialsStored notes the trials that have passed with a write.
+func (t *tracer) trialsStored(before, after []v1alpha1.Trial) {
+	for _, trial := range after {
+		known := slices.ContainsFunc(before, func(old v1alpha1.Trial) bool { return old.Name == trial.Name && old.PassedAt.Equal(&trial.PassedAt) })
+		// A new leader also stores the old results that it finds in the histories of requests.
+		recent := t.c.now.Sub(trial.PassedAt.Time) <= t.Lag
+		if w := t.c.workloads[workloadKey{trial.Kind, trial.Name}]; w != nil && recent && !known {
+			t.c.logf("%s passes its trial of %s", w.key, trial.Change.Name)
+			t.Completions = append(t.Completions, judge.Completion{At: t.c.now, Workload: t.stateOf(w), OfTrial: true})
+		}
 	}
 }
 
@@ -150,7 +175,7 @@ func (t *tracer) all() (states []judge.Workload) {
 func (t *tracer) allWithJobs() []judge.Workload { return append(t.all(), t.c.jobStates()...) }
 
 func (t *tracer) stateOf(w *workload) judge.Workload {
-	state := judge.Workload{Name: w.key.name, RolledOutAt: latest(w.completedAt, w.replacedAt), Paused: w.spec.paused}
+	state := judge.Workload{Name: w.key.name, RolledOutAt: latest(w.completedAt, w.replacedAt), Paused: w.spec.paused, OnDelete: w.spec.onDelete}
 	state.Unsettled = len(w.pods) != int(w.spec.replicas) || countReady(w.pods) < len(w.pods) || slices.ContainsFunc(w.pods, (*pod).outdated)
 	if w.spec.onDelete { // A restart replaces no Pod.
 		state.RolledOutAt = t.c.now
@@ -164,9 +189,17 @@ func (t *tracer) stateOf(w *workload) judge.Workload {
 	for _, p := range w.pods {
 		state.Pods = append(state.Pods, judge.Pod{
 			Name: p.name, ScheduledAt: p.scheduledAt, Outdated: p.outdated(), Held: p.ordinal < int(w.spec.partition), Reads: readsOf(p),
+			Identity: p.identity(), Ready: p.ready, Terminating: p.deleted, Broken: p.broken(), WasReady: !p.readyAt.IsZero(),
 		})
 	}
 	return state
+}
+
+func (p *pod) identity() string {
+	if p.w.key.kind == v1alpha1.StatefulSet || p.w.key.kind == v1alpha1.DaemonSet {
+		return strconv.Itoa(p.ordinal)
+	}
+	return ""
 }
 
 func useOf(u use) judge.Use {

@@ -54,7 +54,7 @@ func (w *workload) scalesFirst() bool {
 func (w *workload) scale() {
 	live := w.live()
 	for range int(w.spec.replicas) - len(live) {
-		w.createPod(w.runningRevision(live), 0)
+		w.createReplica(w.runningRevision(live))
 	}
 	w.deleteSurplus(live)
 }
@@ -127,21 +127,24 @@ func (w *workload) syncDeployment(current *revision) {
 	old := len(live) - len(fresh)
 	switch {
 	case w.spec.paused && len(live) < int(w.spec.replicas) && len(w.revisions) > 0:
-		w.createPod(w.runningRevision(live), 0)
+		w.createReplica(w.runningRevision(live))
 	case w.spec.paused:
 		w.deleteSurplus(live)
 		return
 	case len(fresh) < int(w.spec.replicas) && len(live) < int(w.spec.replicas)+1:
-		w.createPod(current, 0)
+		w.createReplica(current)
 	case len(fresh) > int(w.spec.replicas):
 		w.deletePod(fresh[len(fresh)-1])
-	case old > 0 && countReady(fresh)+old > int(w.spec.replicas), old > 0 && !w.oldestOther(live, current).ready:
+	case old > 0 && countReady(fresh)+old > int(w.spec.replicas-w.maxUnavailable()), old > 0 && !w.oldestOther(live, current).ready:
 		w.deletePod(w.oldestOther(live, current))
 	default:
 		return
 	}
 	w.resync()
 }
+
+// maxUnavailable is the default of 25%, rounded down.
+func (w *workload) maxUnavailable() int32 { return w.spec.replicas / 4 }
 
 // runningRevision returns the revision that a paused Deployment scales.
 func (w *workload) runningRevision(live []*pod) *revision {
@@ -196,7 +199,8 @@ func (w *workload) syncStatefulSet(update *revision) {
 			}
 			return
 		}
-		if !p.ready {
+		createsMore := w.parallel && len(byOrdinal) < int(w.spec.replicas)
+		if !p.ready && !createsMore {
 			// Pods are created in order. An old Pod that is not ready is still replaced below, unless it is broken.
 			if p.revision == update || w.spec.onDelete || p.blocksStatefulSet() {
 				return

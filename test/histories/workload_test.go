@@ -61,6 +61,8 @@ type workload struct {
 	// readyBefore is how many Pods were ready when the template changed. At replacedAt, a rollout last had as many again and no old Pod.
 	readyBefore int32
 	replacedAt  time.Time
+	// onRestart is called when KICK restarts the workload, unless it is nil.
+	onRestart func()
 }
 
 type workloadSpec struct {

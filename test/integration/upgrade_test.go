@@ -10,10 +10,9 @@ import (
 	"strings"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -129,13 +128,22 @@ var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
 		Entry("from 809f8bce, whose trials name no policy", "809f8bce", NodeTimeout(pollTimeout*15)),
 	)
 
-	It("keeps the values, restarts nothing, and finishes a waiting restart", func(ctx SpecContext) {
-		home := installPrevious(ctx, "b716cea")
+	DescribeTable("keeps the values, restarts nothing, and finishes a waiting restart", func(ctx SpecContext, commit string) {
+		home := installPrevious(ctx, commit)
 		quiet := newNamespace(ctx)
 		waiting := newNamespace(ctx)
 		fresh := deployment(quiet, "web", envFromSecret("db"))
 		stale := deployment(waiting, "web", envFromSecret("db"))
-		adopted(ctx, quiet, secret(quiet, "db", "1"), fresh)
+		rotated := secret(quiet, "rotated", "1")
+		rolled := deployment(quiet, "rolled", envFromSecret("rotated"))
+		replaced := statefulSet(quiet, "replaced", envFromSecret("rotated"))
+		replaced.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
+		adopted(ctx, quiet, secret(quiet, "db", "1"), fresh, rotated, rolled, replaced)
+		rewrite(ctx, rotated, "2")
+		expectRestarts(ctx, 1, rolled, replaced)
+		nextSecond()
+		deletePods(ctx, replaced)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, rolled, replaced)
 		source := secret(waiting, "db", "1")
 		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule = closedNow() }, source, stale)
 		rewrite(ctx, source, "2")
@@ -148,6 +156,7 @@ var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
 
 		barrier(ctx, quiet)
 		expectRestarts(ctx, 0, fresh, stale)
+		expectRestarts(ctx, 1, rolled, replaced)
 		change(ctx, selectAllPolicy(waiting), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = windows() })
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, stale)
 		expectRestarts(ctx, 1, stale)
@@ -155,5 +164,8 @@ var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
 			out, _, err := kick(ctx, "doctor", "-n", quiet)
 			g.Expect(err).NotTo(HaveOccurred(), out)
 		}).WithContext(ctx).Should(Succeed())
-	}, NodeTimeout(pollTimeout*10))
+	},
+		Entry("from b716cea", "b716cea", NodeTimeout(pollTimeout*10)),
+		Entry("from 415cde6b", "415cde6b", NodeTimeout(pollTimeout*10)),
+	)
 })

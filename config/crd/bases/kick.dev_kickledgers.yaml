@@ -97,6 +97,10 @@ spec:
                   - kind
                   - name
                   type: object
+                downBefore:
+                  description: downBefore is true if the canary already had a Pod
+                    down when the trial began, and no earlier trial explained that.
+                  type: boolean
                 followerProceed:
                   description: followerProceed is such a decision from the KickRequest
                     of a waiting workload.

@@ -122,7 +122,7 @@ func (g *Gathering) sharedClass(ctx context.Context, own csi.Result, lookup *pee
 			continue
 		}
 		peer := consumer.Peer()
-		peer.Trials = g.Resolver.trialsIn(peer.Namespace).By(peer.ID)
+		g.addTrials(&peer)
 		peer.Reference = own.Class
 		peer.ChangedAt = own.ChangedAt
 		if peer.Request, err = lookup.requests(ctx, w.Key); err != nil {

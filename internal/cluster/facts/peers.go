@@ -94,7 +94,7 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 			continue
 		}
 		peer := consumer.Peer()
-		peer.Trials = g.Resolver.trialsIn(key.Namespace).By(peer.ID)
+		g.addTrials(&peer)
 		peer.Reference = lookup.reference(consumer.Workload, key.Source)
 		var keys map[string]time.Time
 		peer.ChangedAt, keys = ChangeFor(consumer.Policy, peer.Reference, metadata, record)
@@ -116,6 +116,20 @@ func (g *Gathering) sharedSource(ctx context.Context, key source.Key, lookup *pe
 		shared.Consumers = append(shared.Consumers, peer)
 	}
 	return shared, nil
+}
+
+// addTrials adds the trials of a peer, and the last changes of the sources that may have broken it. A rotation by the CSI driver has no
+// record, so the workload being checked supplies its time.
+func (g *Gathering) addTrials(peer *canary.Consumer) {
+	peer.Trials = g.Resolver.trialsIn(peer.Namespace).By(peer.ID)
+	for _, trial := range peer.Trials.Suspect() {
+		tried := canary.SourceOf(trial)
+		changedAt := g.Facts.Changes[tried]
+		if record := g.Resolver.Records.Get(source.Key{Namespace: peer.Namespace, Source: tried}); record != nil {
+			changedAt = record.ChangedAt
+		}
+		peer.TriedSources = peer.TriedSources.Merge(freshness.Changes{tried: changedAt})
+	}
 }
 
 // inScopes returns a request, nil for none, as its next reconcile will see it. A canary needs a restart as soon as its scope has widened.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -25,10 +26,9 @@ func (i *Inspection) SummarizePods(ctx context.Context, current *rollout.Revisio
 	}
 	found := i.workload.RolloutState().SummarizePods(i.Pods, current, notReady)
 	found.NodesForbidden = forbidden
-	for j, pod := range found.Unready {
-		if node := nodes[pod.Identity]; node != nil {
-			found.Unready[j].NodeCreatedAt = node.CreationTimestamp.Time
-		}
+	found.NodeCreatedAt = map[string]time.Time{}
+	for name, node := range nodes {
+		found.NodeCreatedAt[name] = node.CreationTimestamp.Time
 	}
 	return found, err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -79,7 +80,7 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 			if strings.Join(found.NotReadyNodes, " ") != tc.down || !strings.Contains(found.NodesForbidden, tc.unseen) || !found.OtherPodsMissing {
 				t.Errorf("%+v, want down %q, unseen %q", found, tc.down, tc.unseen)
 			}
-			knowsAge := slices.ContainsFunc(found.Unready, func(pod rollout.UnreadyPod) bool { return pod.NodeCreatedAt.Unix() == 1000 })
+			knowsAge := slices.ContainsFunc(slices.Collect(maps.Values(found.NodeCreatedAt)), time.Unix(1000, 0).Equal)
 			if knowsAge != (tc.unseen == "") {
 				t.Errorf("the age of a node is known: %t", knowsAge)
 			}

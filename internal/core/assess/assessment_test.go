@@ -227,7 +227,8 @@ func TestPodsThatWereDownBeforeDoNotDelayARestartOrItsSoak(t *testing.T) {
 	}
 	downAgain := func(r *restarted) {
 		r.facts.Rollout = rollout.State{Replicas: 2, Missing: 1, OnlyMissingPods: true}
-		r.facts.PodSummary = rollout.PodSummary{Ready: 1, Unready: []rollout.UnreadyPod{{Pod: "web-2", Identity: "node-2"}}}
+		r.facts.PodSummary = rollout.PodSummary{Ready: 1}
+		r.facts.Pods[1].StableIdentity = "node-2"
 	}
 	if in := rollingOut(soaking, downAgain).input(); !in.RolloutDone || in.Soak.Pending() {
 		t.Errorf("a Pod that was down before: done %t, soak %+v", in.RolloutDone, in.Soak)

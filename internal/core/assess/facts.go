@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -104,6 +105,14 @@ type Facts struct {
 	IssuedAt    time.Time
 	// Denial is the API server's last denial of the stamp, the zero value for none.
 	Denial Denial
+}
+
+// RolloutAt returns the facts about the rollout, for the questions of package progress.
+func (f *Facts) RolloutAt(now time.Time) *progress.Rollout {
+	return &progress.Rollout{
+		State: f.Rollout, Snapshot: f.Snapshot, PodSummary: f.PodSummary, Diagnosed: f.Diagnosis.Checked,
+		WorkloadCreatedAt: f.CreatedAt, ProgressedAt: f.ProgressedAt, Deadline: f.Policy.RolloutDeadline(), Now: now,
+	}
 }
 
 // WithChanges returns the facts as they would be if only some changes had been made.

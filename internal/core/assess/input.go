@@ -6,6 +6,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -47,8 +48,11 @@ func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *
 	in.Progress.Record = status.Progress
 	in.RolloutFailed = facts.Rollout.FailedOn(facts.Revision)
 	in.NotReadyNodes = in.nodesWithMissingPods()
-	if len(in.NotReadyNodes) == 0 && in.concernsOwnRestart() {
-		in.UnrelatedNotReady = in.unrelatedNotReadyPods()
+	in.Baseline = in.baseline()
+	if len(in.NotReadyNodes) == 0 && !facts.Rollout.Complete && in.concernsOwnRestart() {
+		if unready := in.unreadyPods(); in.rollout().CompleteWithout(unready) {
+			in.UnrelatedNotReady = unready
+		}
 	}
 	in.RolloutDone = facts.Rollout.Complete || len(in.NotReadyNodes) > 0 || len(in.UnrelatedNotReady) > 0
 	return in.withSoak()
@@ -58,14 +62,7 @@ func withoutObsoleteChecks(status *v1alpha1.KickRequestStatus, facts *Facts) *v1
 	return requeststatus.WithoutObsoleteChecks(status, facts.Scopes, facts.Policy.TrustsExistingPods())
 }
 
-// rollout returns the facts about the rollout, for the questions of package progress.
-func (in *input) rollout() *progress.Rollout {
-	facts := in.facts
-	return &progress.Rollout{
-		State: facts.Rollout, Snapshot: facts.Snapshot, PodSummary: facts.PodSummary, Diagnosed: facts.Diagnosis.Checked,
-		WorkloadCreatedAt: facts.CreatedAt, ProgressedAt: facts.ProgressedAt, Deadline: facts.Policy.RolloutDeadline(), Now: in.now,
-	}
-}
+func (in *input) rollout() *progress.Rollout { return in.facts.RolloutAt(in.now) }
 
 func requiredChanges(facts *Facts, adoption Adoption) freshness.Changes {
 	changes := facts.Changes
@@ -90,20 +87,18 @@ func (in *input) concernsOwnRestart() bool {
 	}
 }
 
-// unrelatedNotReadyPods names the missing Pods, if KICK's own restart is responsible for none of them.
-func (in *input) unrelatedNotReadyPods() []string {
-	own := in.rollout()
-	switch names := own.UnrelatedNotReadyPods(in.Restart.Before); {
-	case len(names) > 0:
-		return names
-	case in.Restart.Soaking && in.facts.Policy.CanarySoak() > 0: // Each further Pod would start the soak again, with no deadline.
-		return nil
-	case in.Stage == requeststatus.Succeeded, own.OnlyTurnover(in.Progress.Record):
-		return own.StartingPods()
-	default:
-		return nil
+func (in *input) baseline() progress.Restart {
+	if !in.Stamp.Written() {
+		return progress.Restart{NotReadyNodes: in.NotReadyNodes}
+	}
+	return progress.Restart{
+		Before: in.Restart.Before, StartedAt: in.Restart.StartedAt.Time, Progress: in.status.Progress, NotReadyNodes: in.NotReadyNodes,
+		SoakingSince: ptr.Deref(in.Restart.SoakingSince, metav1.Time{}).Time,
+		OwesSoak:     in.Restart.Soaking && in.facts.Policy.CanarySoak() > 0, Succeeded: in.Stage == requeststatus.Succeeded,
 	}
 }
+
+func (in *input) unreadyPods() progress.UnreadyPods { return in.rollout().Unready(in.Baseline) }
 
 // restartOf returns the recorded restart. A removed stamp counts again if it is back before KICK has written its replacement.
 func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) (*v1alpha1.Rollout, StampState) {
@@ -148,7 +143,7 @@ func (in *input) evidence() freshness.Evidence {
 		evidence.WrittenBeforeTemplate = facts.WrittenBeforeTemplate
 	}
 	endedWithoutFailure := in.Stage.Ended() && in.Stage != requeststatus.Failed
-	if in.Stamp == OnTemplate && !in.facts.Rollout.OnDelete {
+	if in.Stamp == OnTemplate && !in.keepsOldPods() {
 		evidence.CoveredByRestart = requeststatus.Coverage(in.Restart)
 	}
 	if in.Stamp == NoStamp || endedWithoutFailure {
@@ -279,8 +274,10 @@ func (in *input) followsOwnStamp() bool {
 		return false
 	case in.Stage.Executing():
 		return true
-	case !in.facts.Rollout.OnDelete, len(in.UncoveredChanges) > 0:
+	case !in.facts.Rollout.OnDelete:
 		return false
+	case len(in.UncoveredChanges) > 0: // The next restart has been waiting at the gate, and may no longer be needed.
+		return in.decidedSinceOpened()
 	default:
 		// With OnDelete, old Pods can outlast the execution: somebody else has set and removed a stamp, or a partition has kept them.
 		return in.decidedSinceOpened() || len(in.undelivered(in.RequiredChanges)) > 0

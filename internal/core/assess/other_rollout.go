@@ -102,7 +102,7 @@ func withBlocker(in *input, a Assessment) Assessment {
 	// Under a tight quota, even a rollout that moves has Pods refused until an old Pod is gone.
 	a.Blocker.PodsRefused = in.facts.Diagnosis.PodsRefused && stalled
 	if stalled && in.followsOwnStamp() {
-		a.Blocker.StillDown = current.StillDownPod(in.Restart.Before)
+		a.Blocker.StillDown = current.BlockingMember(in.unreadyPods())
 	}
 	a.Standstill = a.Blocker != progress.Blocker{} && !current.NewPodNotReady()
 	// Such a rollout keeps its place in the concurrency limits. If the controller is down, all rollouts begin together when it is back.

@@ -81,16 +81,6 @@ func assessInProgress(in *input) Assessment {
 	return withBlocker(in, a)
 }
 
-// assessOnDelete follows a rollout whose Pods somebody else replaces, so it has no deadline. Pods that come later start with the current
-// content anyway, so a change during the wait needs no further stamp.
-func assessOnDelete(in *input) Assessment {
-	changes := in.changesWithCovered()
-	if !in.RolloutDone || len(in.undelivered(changes)) > 0 {
-		return withOverduePod(in, in.is(AwaitingReplacement))
-	}
-	return upToDate(in, changes, ownCompletion(in))
-}
-
 // assessOwnStuck assesses a rollout of KICK's that makes no progress. A newer change may fix it, and needs a restart if a Pod lacks that
 // change. Pods that were replaced or have waited for the change get one deadline to become ready.
 func assessOwnStuck(in *input) Assessment {

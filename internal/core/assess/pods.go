@@ -45,12 +45,18 @@ func needsRestart(in *input, a Assessment, stale freshness.ChangeResults) Assess
 	return withCertificate(in, a, stale)
 }
 
-// healthOf describes the workload before a restart. KICK stays responsible for the Pods that its running restart has taken down.
+// healthOf describes the workload before a restart. KICK stays responsible for the Pods that its running restart has taken down. So it
+// does after a canary has failed, or the next restart would pass with the same broken Pod.
 func healthOf(in *input) *v1alpha1.Health {
-	if in.followsOwnStamp() && !in.RolloutDone {
-		return in.Restart.Before.DeepCopy()
+	unfinished := !in.RolloutDone || in.facts.Rollout.OnDelete
+	if in.followsOwnStamp() && unfinished {
+		return in.rollout().HealthSince(in.Restart.Before)
 	}
-	return in.rollout().Health()
+	health := in.rollout().Health()
+	if health != nil && len(in.facts.Trials.Suspect()) > 0 {
+		health.Starting = health.Unready
+	}
+	return health
 }
 
 // nextRestartChanges returns the changes that a restart would deliver once the current rollout has ended.
@@ -113,7 +119,7 @@ func withRemainingPods(in *input, a Assessment, changes freshness.Changes, compl
 		Mounts:             csi.UnverifiedMessages(in.facts.Mounts),
 		MayBeReferenced:    mayBeReferenced(in),
 		ReferencedPods:     staleReferencedPods(in),
-		NotReadyPods:       in.UnrelatedNotReady,
+		NotReadyPods:       in.UnrelatedNotReady.Descriptions(),
 	}
 	terminating := results.Terminating()
 	if len(terminating) == 0 {

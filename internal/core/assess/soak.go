@@ -14,12 +14,9 @@ func (in input) withSoak() *input {
 	if !in.Stamp.Written() || !in.Restart.Soaking || !in.RolloutDone {
 		return &in
 	}
-	ignoreNotReady := len(in.UnrelatedNotReady)+len(in.NotReadyNodes) > 0
-	in.Soak = in.rollout().Soak(in.facts.Policy.CanarySoak(), in.Restart.Before, ignoreNotReady)
+	in.Soak = in.rollout().Soak(in.facts.Policy.CanarySoak(), in.Baseline)
 	hasPods := in.facts.Rollout.Replicas > 0 // Otherwise the workload may be scaled up again while its old Pods terminate.
-	// With OnDelete, the rollout is done while old Pods run. They have not tried the change, however long they stay ready.
-	keepsOldPods := in.facts.Rollout.OnDelete && !in.rollout().AllPodsNew()
-	if hasPods && !keepsOldPods && !in.Soak.Pending() {
+	if hasPods && !in.keepsOldPods() && !in.Soak.Pending() {
 		soaked := *in.Restart
 		soaked.Soaking = false
 		in.Restart = &soaked
@@ -69,14 +66,4 @@ func progressBeforeSoak(in *input) *v1alpha1.Progress {
 		return &v1alpha1.Progress{Revision: in.facts.Revision.Name, MadeAt: in.Restart.StartedAt}
 	}
 	return in.Progress.Record
-}
-
-// withOverduePod names a new Pod of an OnDelete canary that does not become ready before the soak can begin. Such a Pod keeps a
-// StatefulSet from creating the others, and users must not be told to delete the healthy ones.
-func withOverduePod(in *input, a Assessment) Assessment {
-	if current := in.rollout(); in.Restart.Soaking && current.NewPodNotReady() {
-		a.OverduePod = current.OverdueNewPod()
-		a.RecheckAt = in.now.Add(crashRecheckInterval)
-	}
-	return a
 }

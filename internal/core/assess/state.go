@@ -27,8 +27,10 @@ type State struct {
 	RolloutDone bool
 	// NotReadyNodes names the nodes that are not ready, if the rollout would be complete without them.
 	NotReadyNodes []string
-	// UnrelatedNotReady names the missing Pods, if the restart took none of them down.
-	UnrelatedNotReady []string
+	// UnrelatedNotReady are the missing Pods, if none of them counts against the restart.
+	UnrelatedNotReady progress.UnreadyPods
+	// Baseline is what the Pods are checked against: the record of Restart if its stamp was written, and otherwise only NotReadyNodes.
+	Baseline progress.Restart
 	// RolloutFailed is true if the workload's controller has given up on the current revision.
 	RolloutFailed bool
 	Progress      progress.Update

@@ -67,8 +67,12 @@ type Peer struct {
 	WaitsForCanary bool
 	// Crashing is true if its trial is troubled. CopyChangedAgain is true if its copy of the source has changed again since its restart.
 	Crashing, CopyChangedAgain bool
-	// NoRequest is true if the workload has no request on which a user could run kubectl kick proceed.
-	NoRequest bool
+	// RefusesProceed is true if kubectl kick proceed has to name a follower to go on without this workload.
+	RefusesProceed bool
+	// Unresolved are its trials of all sources that block other workloads.
+	Unresolved Trials
+	// AwaitedFor is the change for which an Assignment waits for it.
+	AwaitedFor Change
 	// Proceed is the user's decision because of which it counts as Passed, nil for none.
 	Proceed *v1alpha1.Proceed
 	// SupersededBy names the source that keeps changing before its trials end, empty for none.
@@ -128,10 +132,16 @@ func (p Peer) Why() string {
 	return "it puts the fewest Pods at risk among the workloads that can restart"
 }
 
+// Change is one change of a source, with its timestamp in the namespace of the workload being checked.
+type Change struct {
+	Source sourceref.Source
+	At     time.Time
+}
+
 // Group is one change with all workloads that could try it.
 type Group struct {
-	Source sourceref.Source
-	Peers  []Peer
+	Change
+	Peers []Peer
 	// Required is how many canaries have to pass. MaxConcurrent is how many may run at a time without having passed, zero for all.
 	Required, MaxConcurrent int
 	// SharedBy names the policy whose namespaces the group spans, empty for a group within one namespace. OutsideCanaryNamespaces is true
@@ -171,9 +181,8 @@ type Role struct {
 type Assignment struct {
 	Self  ID
 	Roles []Role
-	// WaitsFor are the canaries that have not passed, failed ones first. The first is the canary for the change of Source.
+	// WaitsFor are the canaries that have not passed, failed ones first.
 	WaitsFor []Peer
-	Source   sourceref.Source
 	// passed are the canaries that the workload no longer waits for.
 	passed []Peer
 	// Incomplete is true if groups are left out, because the caller cannot compare copies or read the trials.
@@ -209,7 +218,7 @@ func Assign(self ID, groups []Group) Assignment {
 		for _, canary := range canaries {
 			skip := othersMayWaitForSelf && canary.WaitsForCanary && !canary.restarted()
 			if !skip && !isSelf(canary) {
-				assignment.waitFor(canary, group.Source)
+				assignment.waitFor(canary, group.Change)
 			}
 		}
 	}
@@ -225,13 +234,13 @@ func countNotStarted(peers []Peer) (n int) {
 	return n
 }
 
-func (a *Assignment) waitFor(canary Peer, source sourceref.Source) {
+func (a *Assignment) waitFor(canary Peer, change Change) {
+	canary.AwaitedFor = change
 	switch {
 	case canary.State == Passed:
 		a.passed = append(a.passed, canary)
 	case len(a.WaitsFor) == 0, canary.State == Failed && !a.Failed():
 		a.WaitsFor = slices.Insert(a.WaitsFor, 0, canary)
-		a.Source = source
 	default:
 		a.WaitsFor = append(a.WaitsFor, canary)
 	}

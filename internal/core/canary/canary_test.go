@@ -60,10 +60,10 @@ func TestTheCanaryOfOneChangeWaitsForTheCanaryOfAnother(t *testing.T) {
 	self := peer("self", AboutToRestart, 3)
 	ca := sourceref.Source{Kind: "Secret", Name: "ca"}
 	assignment := Assign(self.ID, []Group{
-		{Source: sourceref.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", AboutToRestart, 9)}, Required: 1},
-		{Source: ca, Peers: []Peer{self, peer("small", Failed, 1)}, Required: 1},
+		{Change: Change{Source: sourceref.Source{Kind: "Secret", Name: "db"}}, Peers: []Peer{self, peer("big", AboutToRestart, 9)}, Required: 1},
+		{Change: Change{Source: ca}, Peers: []Peer{self, peer("small", Failed, 1)}, Required: 1},
 	})
-	if !assignment.Failed() || assignment.Source != ca || len(assignment.Roles) != 1 || assignment.Roles[0].Waiting != 1 {
+	if !assignment.Failed() || assignment.Named()[0].AwaitedFor.Source != ca || len(assignment.Roles) != 1 || assignment.Roles[0].Waiting != 1 {
 		t.Errorf("the assignment is %+v", assignment)
 	}
 }

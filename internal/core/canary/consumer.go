@@ -27,6 +27,8 @@ type Consumer struct {
 	Request *v1alpha1.KickRequest
 	// Trials are its own trials, of all sources.
 	Trials Trials
+	// TriedSources holds the last change of each source of its Suspect trials.
+	TriedSources freshness.Changes
 	// Reference is its use of the source, and ChangedAt the last change that counts for it.
 	Reference sourceref.Reference
 	ChangedAt time.Time
@@ -43,18 +45,27 @@ func (c *Consumer) participates() bool { return c.Policy.Canaries() > 0 || c.Has
 func (c *Consumer) asPeer(state State) Peer {
 	return Peer{
 		ID: c.ID, UID: c.UID, State: state, HasCanaryLabel: c.HasCanaryLabel,
-		NoRequest: c.Request == nil || c.Request.Status.CurrentRollout == nil,
-		OnDelete:  c.Rollout.OnDelete, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas, Unhealthy: c.unhealthy(),
+		RefusesProceed: !c.takesProceed(), Unresolved: c.Trials.Unresolved(),
+		OnDelete: c.Rollout.OnDelete, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas, Unhealthy: c.unhealthy(),
 	}
 }
 
-// unhealthy reports whether the consumer lacks Pods, and no change that it has tried explains that. A canary that a change has broken keeps
-// its rank, so it gets the fix first, and a second bad value breaks no second workload. Trials of all sources count, because all groups
-// have to rank alike.
+// takesProceed reports whether kubectl kick proceed on the consumer is about its own trials, and not about a canary that blocks it.
+func (c *Consumer) takesProceed() bool {
+	return c.Request != nil && c.Request.Status.CurrentRollout != nil && c.Request.Status.Ready().Reason != v1alpha1.ReasonCanaryFailed
+}
+
+// unhealthy reports whether the consumer lacks Pods, and its next restart is not going to change that. A canary that a change has broken
+// keeps its rank for the correction, so that a second bad value breaks no second workload. It then does so for all sources, because all
+// groups have to rank alike.
 func (c *Consumer) unhealthy() bool {
 	lacksPods := !c.Rollout.Available || c.Rollout.Failed || c.Rollout.Degraded()
-	unresolved := func(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed && !trial.HasProceed() }
-	return lacksPods && !slices.ContainsFunc(c.Trials, unresolved)
+	mayRecover := func(trial v1alpha1.Trial) bool {
+		source := SourceOf(trial)
+		hasUntriedChange := len(c.Trials.Of(source).Since(c.TriedSources[source])) == 0
+		return trial.Result == v1alpha1.TrialTrying || hasUntriedChange
+	}
+	return lacksPods && !slices.ContainsFunc(c.Trials.Suspect(), mayRecover)
 }
 
 // peerOf says how far a consumer has come with a change.

@@ -37,35 +37,42 @@ type Copy struct {
 	SourceConsumers
 }
 
+// changeKind says whether the own copy has had its content before.
+type changeKind int
+
+const (
+	// firstAttempt: the copy has not had the content before.
+	firstAttempt changeKind = iota
+	// rollback: the copy returns to content that a canary has passed, or that KICK found at its first read.
+	rollback
+	// secondAttempt: the copy returns to content that has never passed.
+	secondAttempt
+)
+
+func (c Copies) changeKind(input Input) changeKind {
+	switch earlier, had := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint); {
+	case !had:
+		return firstAttempt
+	case earlier.Since.Equal(c.Own.Record.FirstReadAt), slices.ContainsFunc(c.earlierCanaries(input), Peer.passed):
+		return rollback
+	default:
+		return secondAttempt
+	}
+}
+
 // sharedGroup returns the group, across all namespaces, for a change of the own copy. The group has no canary if the namespace may choose
 // its own canaries.
 func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, input Input) Group {
 	group := Group{
-		Source: source, Required: c.Policy.Canaries, MaxConcurrent: c.Policy.Canaries,
+		Change: Change{source, at}, Required: c.Policy.Canaries, MaxConcurrent: c.Policy.Canaries,
 		SharedBy: c.Policy.Name, OutsideCanaryNamespaces: !c.Own.InCanaryNamespace,
 	}
 	if c.Forbidden {
 		return group
 	}
 	candidates := c.candidates(at)
-	group.Peers = p.peersOf(candidates, source, input)
-	for _, other := range c.withOwnContent(slices.Concat(c.All, c.Former)) {
-		group.Peers = append(group.Peers, other.lostCanaries(sourcerecord.Span{Since: c.timeIn(other, at)}, input)...)
-	}
-	earlier, reverted := c.Own.Record.LastPeriodWith(c.Own.Record.Fingerprint)
-	earlierCanaries := c.earlierCanaries(input)
-	wasGood := earlier.Since.Equal(c.Own.Record.FirstReadAt) || slices.ContainsFunc(earlierCanaries, Peer.passed)
-	isRollback := reverted && wasGood
-	switch {
-	case !reverted:
-		group.Peers = append(group.Peers, earlierCanaries...)
-	case !isRollback && len(candidates) == 0: // After a revert, the content gets a new attempt, if a canary is left to make it.
-		group.Peers = append(group.Peers, Copies{Own: c.Own, Former: c.Former}.earlierCanaries(input)...)
-	}
-	// Outside the canary namespaces, copied content needs a canary that has passed. The exceptions are a rollback to good content, and a
-	// workload that is down and has nothing to lose.
-	noCanary := group.OutsideCanaryNamespaces && !slices.ContainsFunc(group.Peers, func(p Peer) bool { return p.State != NotAffected })
-	if noCanary && input.Available && !isRollback && c.isCopied() {
+	group.Peers = slices.Concat(p.peersOf(candidates, source, input), c.lostCanaries(at, input), c.earlierResults(candidates, input))
+	if c.awaitsCanaryNamespaces(group.Peers, input) {
 		group.Peers = c.expectedCanaries(group.Peers)
 	}
 	waiting := c.blockedByConsumer()
@@ -75,6 +82,39 @@ func (p *Peers) sharedGroup(c Copies, source sourceref.Source, at time.Time, inp
 		peer.HasCanaryLabel = peer.HasCanaryLabel && !slices.Contains(waiting, peer.ID)
 	}
 	return group
+}
+
+// lostCanaries lists the canaries that are gone, of the copies that have the own copy's content.
+func (c Copies) lostCanaries(at time.Time, input Input) (peers []Peer) {
+	for _, other := range c.withOwnContent(slices.Concat(c.All, c.Former)) {
+		peers = append(peers, other.lostCanaries(sourcerecord.Span{Since: c.timeIn(other, at)}, input)...)
+	}
+	return peers
+}
+
+// earlierResults lists the earlierCanaries that still count. A second attempt starts afresh. If no candidate is left to make it, the
+// failures in deleted namespaces stand.
+func (c Copies) earlierResults(candidates []candidate, input Input) []Peer {
+	switch how := c.changeKind(input); {
+	case how == firstAttempt:
+		return c.earlierCanaries(input)
+	case how == secondAttempt && len(candidates) == 0:
+		return Copies{Own: c.Own, Former: c.Former}.earlierCanaries(input)
+	default:
+		return nil
+	}
+}
+
+// awaitsCanaryNamespaces reports whether the workload being checked has to wait although none of its peers tries the content.
+func (c Copies) awaitsCanaryNamespaces(peers []Peer, input Input) bool {
+	hasCanary := slices.ContainsFunc(peers, func(peer Peer) bool { return peer.State != NotAffected })
+	hasNothingToLose := !input.Available
+	switch {
+	case c.Own.InCanaryNamespace, hasCanary, hasNothingToLose, c.changeKind(input) == rollback:
+		return false
+	default:
+		return c.isCopied()
+	}
 }
 
 // isCopied reports whether another copy has the own copy's content, or has had it. Any other content is the namespace's own change.

@@ -28,6 +28,8 @@ type tenant struct {
 	passes, paused bool
 	// deployed is true if its Pods have the last content without a restart by KICK, and deleted if the consumer is gone.
 	deployed, deleted bool
+	// former is true if the namespace is gone.
+	former bool
 }
 
 func (n tenant) copy(p policy.Policy) Copy {
@@ -73,6 +75,7 @@ func (n tenant) copy(p policy.Policy) Copy {
 
 func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 	const goes, ownCanary = "goes", "is its own canary"
+	const isDown = "a workload that is down waits for no copy"
 	for name, tc := range map[string]struct {
 		restricted bool
 		own        string
@@ -99,6 +102,10 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		"staging was deployed, and soaks":                       {true, "ab", []tenant{{name: "staging", contents: "ab", deployed: true}}, "staging is restarting"},
 		"staging was deployed, and has lasted":                  {true, "ab", []tenant{{name: "staging", contents: "ab", deployed: true, restartedWith: 'b', passes: true}}, goes},
 		"a rollback waits for no copy":                          {true, "aba", []tenant{{name: "dev", contents: "aba"}, {name: "staging", contents: "ab"}}, ownCanary},
+		"a rollback to content that has passed":                 {true, "abcb", []tenant{{name: "staging", contents: "abc", restartedWith: 'b', passes: true}}, ownCanary},
+		"the failed canary's namespace is gone":                 {true, "ab", []tenant{{name: "staging", contents: "ab", restartedWith: 'b', deleted: true, former: true}}, "staging has failed"},
+		"nobody is left for a second attempt":                   {true, "abab", []tenant{{name: "staging", contents: "aba", restartedWith: 'b', deleted: true, former: true}}, "staging has failed"},
+		isDown:                                                  {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "a"}}, ownCanary},
 		"no canary namespace has the source":                    {true, "ab", []tenant{{name: "dev", contents: "ab"}}, " is outdated"},
 	} {
 		restart := v1alpha1.Restart{Canary: 1, SharedSources: []string{"configmap/ca"}, CanarySoak: &v1alpha1.Duration{Duration: 5 * time.Minute}}
@@ -113,11 +120,15 @@ func TestWhichCanariesACopyWaitsFor(t *testing.T) {
 		}
 		copies := Copies{Policy: p, Own: own, All: []Copy{own}}
 		for _, other := range tc.others {
-			copies.All = append(copies.All, other.copy(p))
+			if other.former {
+				copies.Former = append(copies.Former, other.copy(p))
+			} else {
+				copies.All = append(copies.All, other.copy(p))
+			}
 		}
 		self := local.Consumers[0]
 		peers := &Peers{Self: self.ID, BySource: map[sourceref.Source]SourceConsumers{bundle: local}, Copies: map[sourceref.Source][]Copies{bundle: {copies}}}
-		assignment := peers.Assign(Input{Policy: self.Policy, ChangesToDeliver: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
+		assignment := peers.Assign(Input{Policy: self.Policy, ChangesToDeliver: freshness.Changes{bundle: self.ChangedAt}, Available: name != isDown, Now: minute(600)})
 		got := goes
 		if len(assignment.WaitsFor) > 0 {
 			states := map[State]string{CopyOutdated: "is outdated", Blocked: "is blocked", AboutToRestart: "is about to restart", Restarting: "is restarting", Failed: "has failed"}
@@ -145,5 +156,11 @@ func TestALabelIsIgnoredWhileItsWorkloadWaitsForAFailedCanaryOfTheCopies(t *test
 		if got := copies.blockedByConsumer(); len(got) != want {
 			t.Errorf("with the canary %s, the labels of %v are ignored", canary, got)
 		}
+	}
+}
+
+func TestCopiesThatCannotBeComparedGiveNoCanary(t *testing.T) {
+	if group := ofFollower.sharedGroup(Copies{Forbidden: true}, bundle, minute(1), Input{Available: true}); len(group.Peers) > 0 {
+		t.Errorf("the peers are %+v", group.Peers)
 	}
 }

@@ -74,7 +74,7 @@ func (p *Peers) Assign(input Input) Assignment {
 			for _, consumers := range shared.consumerSets(local) {
 				lost := consumers.lostCanaries(sourcerecord.Span{Since: at}, local)
 				groups = append(groups, Group{
-					Source: source, Peers: append(p.peersOf(consumers.candidates(at), source, local), lost...),
+					Change: Change{source, at}, Peers: append(p.peersOf(consumers.candidates(at), source, local), lost...),
 					Required: local.Policy.CanariesToPass(), MaxConcurrent: local.Policy.Canaries(),
 				})
 			}

@@ -31,14 +31,33 @@ func (i Input) proceedIn(trials Trials) *v1alpha1.Proceed {
 	return nil
 }
 
-// Trial returns the ID with which a user ends the wait: that of the newest failed trial, or else that of the first awaited canary. It is
-// empty if that canary has no trial.
+// Named returns the canaries that the message of a wait names, and that one kubectl kick proceed passes: all that have failed with one
+// change, or else a single one. It is empty if the workload does not wait.
+func (a *Assignment) Named() []Peer {
+	if len(a.WaitsFor) == 0 {
+		return nil
+	}
+	first := a.WaitsFor[0]
+	superseded := slices.IndexFunc(a.WaitsFor, func(peer Peer) bool { return peer.SupersededBy != "" })
+	switch {
+	case first.State == Failed:
+		return slices.DeleteFunc(slices.Clone(a.WaitsFor), func(peer Peer) bool { return !peer.failedWith(first.AwaitedFor) })
+	case first.State != CopyOutdated && superseded >= 0:
+		return []Peer{a.WaitsFor[superseded]}
+	default:
+		return []Peer{first}
+	}
+}
+
+func (p Peer) failedWith(change Change) bool {
+	return p.State == Failed && p.AwaitedFor.Source == change.Source && p.AwaitedFor.At.Equal(change.At)
+}
+
+// Trial returns the ID with which a user ends the wait: that of the newest trial of the Named canaries. It is empty if they have none.
 func (a *Assignment) Trial() string {
 	var newest time.Time
-	for n, peer := range a.WaitsFor {
-		if peer.State == Failed || n == 0 {
-			newest = timeutil.Latest(newest, peer.RestartedAt)
-		}
+	for _, peer := range a.Named() {
+		newest = timeutil.Latest(newest, peer.RestartedAt)
 	}
 	if newest.IsZero() {
 		return ""
@@ -46,29 +65,25 @@ func (a *Assignment) Trial() string {
 	return v1alpha1.TrialID(newest)
 }
 
-// SkippedBy lists the awaited canaries to which the workload's own spec.proceed applies: the earlier ones that have failed, and last the
-// one that it names. Once that one is skipped, the decision is used up, so it covers no later failure. A canary in another namespace needs
-// allNamespaces, for which the webhook checks the permissions of the whole cluster.
-func (a *Assignment) SkippedBy(proceed *v1alpha1.Proceed, input Input) (skipped []Peer) {
+// SkippedBy lists the awaited canaries to which the workload's own spec.proceed applies: the earlier ones that have failed with the same
+// change, and last the one that it names. Once that one is skipped, the decision is used up, so it covers no later failure. A canary in
+// another namespace needs allNamespaces, for which the webhook checks the permissions of the whole cluster.
+func (a *Assignment) SkippedBy(proceed *v1alpha1.Proceed, input Input) []Peer {
 	if !input.honors(proceed) {
 		return nil
 	}
-	isNamed := func(peer Peer) bool { return v1alpha1.TrialID(peer.RestartedAt) == proceed.Stamp }
-	named := slices.IndexFunc(a.WaitsFor, isNamed)
-	if named < 0 {
+	i := slices.IndexFunc(a.WaitsFor, func(peer Peer) bool { return v1alpha1.TrialID(peer.RestartedAt) == proceed.Stamp })
+	if i < 0 {
 		return nil
 	}
-	for _, peer := range a.WaitsFor {
+	named := a.WaitsFor[i]
+	earlier := slices.DeleteFunc(slices.Clone(a.WaitsFor), func(peer Peer) bool {
+		return peer.ID == named.ID || !peer.failedWith(named.AwaitedFor) || peer.RestartedAt.After(named.RestartedAt)
+	})
+	return slices.DeleteFunc(append(earlier, named), func(peer Peer) bool {
 		permitted := peer.Namespace == a.Self.Namespace || proceed.AllNamespaces
-		switch {
-		case !permitted, peer.RestartedAt.IsZero():
-		case isNamed(peer):
-			skipped = append(skipped, peer)
-		case peer.State == Failed && peer.RestartedAt.Before(a.WaitsFor[named].RestartedAt):
-			skipped = slices.Insert(skipped, 0, peer)
-		}
-	}
-	return skipped
+		return !permitted || peer.RestartedAt.IsZero()
+	})
 }
 
 // Bypasses lists the canaries of a restart's changes that a user has bypassed with kubectl kick proceed.

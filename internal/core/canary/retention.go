@@ -28,26 +28,42 @@ func (t Trials) AnyShared() bool {
 
 // MayBlock reports whether the trials of a deleted source, whose record is tried, block the workloads of a copy now or may do so later.
 func (t Trials) MayBlock(tried *sourcerecord.Record, follower FollowerCopy) bool {
-	troubled := t.Troubled()
-	if len(troubled) == 0 {
+	switch troubled := t.Troubled(); {
+	case len(troubled) == 0:
 		return false
-	}
-	if follower.Record == nil {
+	case follower.Record == nil: // The copy may have any content.
 		return true
+	case slices.ContainsFunc(troubled, func(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed }):
+		return troubled.mayBlockAfterFailure(tried, follower)
+	default:
+		return troubled.mayBlockAfterRecovery(tried, follower)
 	}
-	period, had := tried.LastPeriodWith(follower.Record.Fingerprint)
-	same := bytes.Equal(tried.Fingerprint, follower.Record.Fingerprint)
-	recovered := !slices.ContainsFunc(troubled, func(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed })
-	failedLater := func(version sourcerecord.PreviousVersion) bool {
-		return version.Since.After(period.Since) && troubled.FailedDuring(version.Span)
+}
+
+// mayBlockAfterFailure is for a canary that has never recovered, so that the last content of its source counts as bad.
+func (t Trials) mayBlockAfterFailure(tried *sourcerecord.Record, follower FollowerCopy) bool {
+	if hasBadContent := bytes.Equal(tried.Fingerprint, follower.Record.Fingerprint); hasBadContent {
+		return !follower.Delivered
+	}
+	_, hasEarlierContent := tried.LastPeriodWith(follower.Record.Fingerprint)
+	notUpdatedYet := t.AnyShared() && follower.Record.ChangedAt.Before(tried.ChangedAt)
+	return hasEarlierContent || notUpdatedYet
+}
+
+// mayBlockAfterRecovery is for a canary that has passed with a correction. The bad content may reach the copy before that correction.
+func (t Trials) mayBlockAfterRecovery(tried *sourcerecord.Record, follower FollowerCopy) bool {
+	period, hasEarlierContent := tried.LastPeriodWith(follower.Record.Fingerprint)
+	hasBadContent := hasEarlierContent && t.FailedDuring(period)
+	hasCorrection := bytes.Equal(tried.Fingerprint, follower.Record.Fingerprint)
+	badAndStillToCome := func(version sourcerecord.PreviousVersion) bool {
+		return version.Since.After(period.Since) && t.FailedDuring(version.Span)
 	}
 	switch {
-	case !recovered && same, recovered && had && troubled.FailedDuring(period): // The copy has the bad content.
+	case hasBadContent:
 		return !follower.Delivered
-	case recovered: // The canary has recovered with a correction, and the bad content may reach the copy first.
-		return had && !same && slices.ContainsFunc(tried.Previous, failedLater)
+	case hasCorrection, !hasEarlierContent:
+		return false
 	default:
-		mayFollow := troubled.AnyShared() && follower.Record.ChangedAt.Before(tried.ChangedAt)
-		return had || mayFollow
+		return slices.ContainsFunc(tried.Previous, badAndStillToCome)
 	}
 }

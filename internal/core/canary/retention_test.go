@@ -47,6 +47,10 @@ func TestTheTrialOfADeletedSourceBlocksOnlyCopiesThatMayGetItsBadContent(t *test
 		"recovered, the bad content": {trial: recovered, tried: versions(good, bad, fixed), copied: versions(bad), want: true},
 		"recovered, the one before":  {trial: recovered, tried: versions(good, bad, fixed), copied: versions(good), want: true},
 		"recovered, the correction":  {trial: recovered, tried: versions(good, bad, fixed), copied: versions(fixed)},
+		"recovered, and delivered":   {trial: recovered, tried: versions(good, bad, fixed), copied: versions(bad), delivered: true},
+		"recovered, its own content": {trial: recovered, tried: versions(good, bad, fixed), copied: versions(own)},
+		"recovered, an older fix":    {trial: recovered, tried: versions(good, bad, fixed, own), copied: versions(fixed)},
+		"back to the content before": {trial: failed, tried: versions(good, bad), copied: versions(good, bad, good), want: true},
 		"recovered by a rollback":    {trial: recovered, tried: versions(good, bad, good), copied: versions(good)},
 	} {
 		follower := canary.FollowerCopy{Record: tc.copied, Delivered: tc.delivered}

@@ -40,6 +40,16 @@ func (t Trials) Since(change time.Time) Trials {
 	return t.Where(func(trial v1alpha1.Trial) bool { return !trial.Change.ChangedAt.Time.Before(change) })
 }
 
+// Unresolved returns the trials that have not passed, and past which no user has proceeded.
+func (t Trials) Unresolved() Trials {
+	return t.Where(func(trial v1alpha1.Trial) bool { return trial.Result != v1alpha1.TrialPassed && !trial.HasProceed() })
+}
+
+// Suspect returns the trials whose change may be the cause if their canary lacks Pods.
+func (t Trials) Suspect() Trials {
+	return t.Unresolved().Where(func(trial v1alpha1.Trial) bool { return !trial.DownBefore })
+}
+
 // SourceOf returns the source of a trial.
 func SourceOf(trial v1alpha1.Trial) sourceref.Source {
 	return sourceref.Source{Kind: trial.Change.Kind, Name: trial.Change.Name}
@@ -137,7 +147,7 @@ func (s SourceConsumers) lostCanaries(period sourcerecord.Span, input Input) (pe
 	for _, trial := range ofChange {
 		id := ID{Namespace: s.Namespace, Kind: trial.Kind, Name: trial.Name}
 		own := s.Trials.By(id).Since(period.Since)
-		peer := Peer{ID: id, State: Failed, RestartedAt: trial.StartedAt.Time, NoRequest: true, Proceed: input.proceedIn(own)}
+		peer := Peer{ID: id, State: Failed, RestartedAt: trial.StartedAt.Time, RefusesProceed: true, Proceed: input.proceedIn(own)}
 		if !period.Until.IsZero() { // A decision about later content says nothing about this content.
 			peer.Proceed = input.proceedIn(Trials{trial})
 		}

@@ -16,6 +16,8 @@ import (
 type Pod struct {
 	Name      string
 	CreatedAt time.Time
+	// Node is empty until the Pod is scheduled.
+	Node string
 	// Origin identifies the revision of the Pod.
 	Origin rollout.PodOrigin
 	// ScheduledAt is when the Pod was scheduled, zero while it has no node. The kubelet read its sources later.
@@ -52,7 +54,7 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 		return Pod{}, false
 	}
 	evidence := Pod{
-		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ScheduledAt: scheduledAt(pod),
+		Name: pod.Name, Node: pod.Spec.NodeName, CreatedAt: pod.CreationTimestamp.Time, ScheduledAt: scheduledAt(pod),
 		SourceRefs: sourceref.ExtractUnmerged(&pod.Spec), Origin: rollout.OriginOf(pod),
 	}
 	evidence.NotReady = pod.DeletionTimestamp == nil && !rollout.IsPodReady(pod)

@@ -24,12 +24,9 @@ func checkCanaries(input Input) *Block {
 	if len(assignment.WaitsFor) == 0 {
 		return nil
 	}
-	first := assignment.WaitsFor[0]
-	superseded := slices.IndexFunc(assignment.WaitsFor, func(peer canary.Peer) bool { return peer.SupersededBy != "" })
-	if superseded >= 0 && first.State != canary.Failed && first.State != canary.CopyOutdated {
-		first = assignment.WaitsFor[superseded]
-	}
-	source := assignment.Source.DisplayName()
+	named := assignment.Named()
+	first := named[0]
+	source := first.AwaitedFor.Source.DisplayName()
 	block := &Block{Wait: requeststatus.AwaitingCanary, RecheckAt: input.Now.Add(workloadRecheckInterval), Canary: first.String()}
 	name := "the canary " + first.String()
 	why := "it is the canary because " + first.Why()
@@ -57,6 +54,7 @@ func checkCanaries(input Input) *Block {
 		block.Wait = requeststatus.CanaryFailed
 		block.OffersProceed = true
 		block.Message = textutil.JoinParts(fmt.Sprintf("%s failed after the change to %s, so this restart is blocked", name, source),
+			furtherFailures(named, input.Namespace),
 			fmt.Sprintf("fix %s, fix the canary, or let all workloads that wait for the canary restart anyway: %s",
 				source, proceedCommand(input)))
 	case first.SupersededBy != "":
@@ -76,6 +74,33 @@ func checkCanaries(input Input) *Block {
 	return block
 }
 
+// furtherFailures says what else a proceed for the first of some failed canaries passes, empty for nothing.
+func furtherFailures(named []canary.Peer, namespace string) string {
+	first := named[0]
+	var further []string
+	for _, peer := range named {
+		if peer.Namespace != namespace && peer.ID != first.ID {
+			further = append(further, "the failure of a further canary elsewhere")
+		}
+		if peer.Namespace != namespace {
+			continue
+		}
+		if peer.ID != first.ID {
+			further = append(further, "the failure of "+peer.String())
+		}
+		for _, trial := range peer.Unresolved {
+			if source := canary.SourceOf(trial); source != first.AwaitedFor.Source {
+				further = append(further, "the failure of "+peer.String()+" with "+source.DisplayName())
+			}
+		}
+	}
+	if len(further) == 0 {
+		return ""
+	}
+	slices.Sort(further)
+	return "proceeding also accepts " + textutil.JoinShort(slices.Compact(further))
+}
+
 // reportedCanaryBlock repeats the wait in the request's status. For a shared source, the status does not record whether the message offers
 // kubectl kick proceed or asks for an update of the copy.
 func reportedCanaryBlock(wait requeststatus.Wait, input Input) *Block {
@@ -93,7 +118,7 @@ func reportedCanaryBlock(wait requeststatus.Wait, input Input) *Block {
 func proceedCommand(input Input) string {
 	target := input.Canaries.WaitsFor[0].ID
 	outOfReach := func(peer canary.Peer) bool {
-		return peer.ID != target || peer.NoRequest || peer.Namespace != input.Namespace
+		return peer.ID != target || peer.RefusesProceed || peer.Namespace != input.Namespace
 	}
 	if slices.ContainsFunc(input.Canaries.WaitsFor, outOfReach) {
 		target = input.Canaries.Self

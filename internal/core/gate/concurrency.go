@@ -39,6 +39,8 @@ type ConcurrencyClaim struct {
 	// Standstill is true if the restart needs a user to act, and none of its Pods is starting. Other namespaces do not wait for it. Its own
 	// namespace does, because one fix, such as a larger quota, may let all such restarts continue at once.
 	Standstill bool
+	// Unrecorded is true if only the restartedAt annotation shows the restart.
+	Unrecorded bool
 	// Stalled is true if the request of a running restart is Stalled. Only messages depend on it.
 	Stalled bool
 	// KeepsPlace is true for the next restart of a workload that holds a place, which takes nothing from the reserve.

@@ -158,3 +158,15 @@ func TestOnlyTheHoldersOfTheReachedLimitAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestUnrecordedRestartsTakeNoMoreThanTheShareOfTheirNamespace(t *testing.T) {
+	for _, tc := range []struct{ limit, unrecorded, leftForOthers int }{{1, 2, 0}, {4, 9, 0}, {5, 3, 2}, {5, 9, 1}, {10, 20, 2}} {
+		usage := gate.Usage{ClusterLimit: tc.limit}
+		for i := range tc.unrecorded {
+			usage.Set(canary.ID{Namespace: "many", Name: fmt.Sprint(i)}, gate.ConcurrencyClaim{Namespace: "many", Unrecorded: true})
+		}
+		if got := fill(&usage, gate.ConcurrencyClaim{Namespace: "other"}); got != tc.leftForOthers {
+			t.Errorf("%+v: another namespace gets %d places", tc, got)
+		}
+	}
+}

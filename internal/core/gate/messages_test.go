@@ -157,9 +157,10 @@ func TestWhyACheckAllowsTheRestart(t *testing.T) {
 func failedCanaryInput(peer canary.Peer) gate.Input {
 	peer.ID = canary.ID{Namespace: "staging", Kind: v1alpha1.Deployment, Name: "web"}
 	peer.State = canary.Failed
+	peer.AwaitedFor.Source = sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	return gate.Input{
 		Namespace: "shop", Stale: true, Policy: policyWith(func(p *policy.Policy) { p.Canaries = 1 }),
-		Canaries: canary.Assignment{WaitsFor: []canary.Peer{peer}, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}},
+		Canaries: canary.Assignment{WaitsFor: []canary.Peer{peer}},
 	}
 }
 

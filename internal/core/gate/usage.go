@@ -27,6 +27,8 @@ type Usage struct {
 	inNamespace map[namespaceInPool]int
 	// standing counts the restarts at a standstill, which count only for their own namespace.
 	standing map[namespaceInPool]int
+	// unrecorded counts the restarts that no request shows.
+	unrecorded map[namespaceInPool]int
 }
 
 type namespaceInPool struct {
@@ -41,6 +43,7 @@ func (u *Usage) Set(id canary.ID, claim ConcurrencyClaim) {
 		u.running = map[canary.ID]ConcurrencyClaim{}
 		u.inPool = map[Pool]int{}
 		u.inNamespace = map[namespaceInPool]int{}
+		u.unrecorded = map[namespaceInPool]int{}
 		u.standing = map[namespaceInPool]int{}
 	}
 	u.running[id] = claim
@@ -58,6 +61,9 @@ func (u *Usage) Remove(id canary.ID) {
 func (u *Usage) count(claim ConcurrencyClaim, step int) {
 	for _, limit := range u.limitsOf(claim) {
 		addTo(u.inNamespace, namespaceInPool{claim.Namespace, limit.Pool}, step)
+		if claim.Unrecorded {
+			addTo(u.unrecorded, namespaceInPool{claim.Namespace, limit.Pool}, step)
+		}
 		if claim.Standstill {
 			addTo(u.standing, namespaceInPool{claim.Namespace, limit.Pool}, step)
 		} else {
@@ -94,13 +100,25 @@ func (u *Usage) Allows(claim ConcurrencyClaim) bool {
 func (u *Usage) reachedLimit(claim ConcurrencyClaim) (limit PoolLimit, byReserve, reached bool) {
 	for _, limit := range u.limitsOf(claim) {
 		own := namespaceInPool{claim.Namespace, limit.Pool}
-		free := limit.Limit - u.inPool[limit.Pool] - u.standing[own]
+		free := limit.Limit - u.inPool[limit.Pool] - u.standing[own] + u.imitations(limit, claim.Namespace)
 		onlyReserveLeft := limit.Reserve && !claim.KeepsPlace && u.inNamespace[own] >= reserveFactor*free
 		if full := free <= 0 || onlyReserveLeft; full && limit.Limit > 0 {
 			return limit, free > 0, true
 		}
 	}
 	return PoolLimit{}, false, false
+}
+
+// imitations counts the unrecorded restarts of other namespaces that KICK cannot have begun, because they exceed the share of a namespace.
+// An editor can imitate the annotation, and must not take the reserve that way. Nothing shows which of the restarts are real.
+func (u *Usage) imitations(limit PoolLimit, namespace string) (n int) {
+	share := limit.Limit - limit.Limit/(reserveFactor+1)
+	for other, count := range u.unrecorded {
+		if limit.Reserve && other.pool == limit.Pool && other.namespace != namespace {
+			n += max(0, count-share)
+		}
+	}
+	return n
 }
 
 // holders returns the restarts that count against a limit for a namespace.

@@ -204,6 +204,8 @@ func (t Transition) result(after requeststatus.Stage) string {
 		return v1alpha1.ReasonStampRemoved
 	case a.Stamp != assess.OnTemplate, a.Situation == assess.RestartDuringRollout:
 		return v1alpha1.ResultSuperseded
+	case t.Rollout.OnDelete && !a.Completion.Restarted(): // Such a rollout is done before any Pod is replaced.
+		return v1alpha1.ResultSuperseded
 	case a.RolloutDone && !a.Soak.Pending():
 		return v1alpha1.ReasonSucceeded
 	case a.RolloutFailed:

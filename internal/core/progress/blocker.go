@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
@@ -51,21 +50,14 @@ func (r *Rollout) Blocker(changes freshness.ChangeResults, evictionsBlocked bool
 	return blocker, r.Now.Add(MaxDiagnoseAfter)
 }
 
-// StillDownPod names a Pod that keeps the rollout of a StatefulSet with the Parallel policy from replacing the remaining Pods. It is empty
-// unless every Pod that is not ready was down before the restart too, because any other Pod may just be slow.
-func (r *Rollout) StillDownPod(before *v1alpha1.Health) (name string) {
-	if before == nil || !r.State.ParallelPods || r.State.Progress.Remaining == 0 {
+// BlockingMember names a Pod that keeps the rollout of a StatefulSet with the Parallel policy from replacing the remaining Pods. It is empty
+// unless every unready Pod was down before the restart too, because any other Pod may just be slow.
+func (r *Rollout) BlockingMember(unready UnreadyPods) string {
+	mayBeSlow := func(pod UnreadyPod) bool { return pod.Reason != DownBefore }
+	if !r.State.ParallelPods || r.State.Progress.Remaining == 0 || len(unready) == 0 || slices.ContainsFunc(unready, mayBeSlow) {
 		return ""
 	}
-	for i := range r.Pods {
-		switch pod := &r.Pods[i]; {
-		case r.isDown(pod) && slices.Contains(before.Unready, pod.StableIdentity):
-			name = pod.Name
-		case pod.NotReady, pod.Terminating():
-			return ""
-		}
-	}
-	return name
+	return unready[0].Name
 }
 
 // cannotStart reports whether a Pod does not start, whatever the sources contain.
@@ -91,6 +83,11 @@ func (r *Rollout) PodDownSince(since time.Time) bool {
 	})
 }
 
+// OlderPodDown reports whether a Pod that was created before some time is down.
+func (r *Rollout) OlderPodDown(than time.Time) bool {
+	return slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return r.isDown(&pod) && pod.CreatedAt.Before(than) })
+}
+
 // isDown reports whether a Pod is not ready for another reason than a start that takes its usual time.
 func (r *Rollout) isDown(pod *freshness.Pod) bool {
 	if !pod.NotReady || pod.Terminating() {
@@ -99,6 +96,9 @@ func (r *Rollout) isDown(pod *freshness.Pod) bool {
 	overdue := !pod.StartedAt.IsZero() && !r.Now.Before(pod.StartedAt.Add(r.startupTime()))
 	return pod.Failing || r.cannotStart(pod) || overdue
 }
+
+// hasFailed reports whether a Pod is down in a way that the content of a source may have caused.
+func (r *Rollout) hasFailed(pod *freshness.Pod) bool { return hasReadSources(pod) && r.isDown(pod) }
 
 // isOutdated reports whether the replacement of a Pod would have another template or newer content.
 func (r *Rollout) isOutdated(pod *freshness.Pod, changes freshness.ChangeResults) bool {

@@ -63,20 +63,36 @@ func (r *Rollout) NewPodNotReady() bool {
 	return r.anyNew(func(pod *freshness.Pod) bool { return pod.NotReady })
 }
 
-// OverdueNewPod names a new Pod that is not ready although it has had a whole deadline, empty for none.
-func (r *Rollout) OverdueNewPod() string {
+// OverdueNewPod names a new Pod among some unready ones that has had a whole deadline, empty for none.
+func (r *Rollout) OverdueNewPod(among UnreadyPods) string {
 	for i := range r.Pods {
-		if pod := &r.Pods[i]; r.isNew(pod) && pod.NotReady && !r.Now.Before(pod.CreatedAt.Add(r.Deadline)) {
+		if pod := &r.Pods[i]; r.isNew(pod) && among.has(pod) && !r.Now.Before(pod.CreatedAt.Add(r.Deadline)) {
 			return pod.Name
 		}
 	}
 	return ""
 }
 
+// KeptPodsSince reports whether a Pod of another revision has been there since before some time, and is not terminating.
+func (r *Rollout) KeptPodsSince(at time.Time) bool {
+	return slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool {
+		return !pod.Terminating() && !r.isNew(&pod) && pod.CreatedAt.Before(at.Truncate(time.Second))
+	})
+}
+
+// NewPodLacks reports whether a new Pod lacks one of some changes.
+func (r *Rollout) NewPodLacks(changes freshness.ChangeResults) bool {
+	return changes.AnyPod(func(pod freshness.PodResult) bool {
+		return pod.Reason == freshness.ScheduledBeforeChange && r.isNew(pod.Pod)
+	})
+}
+
 // NewPodHasReadSources reports whether a new Pod has come as far as reading its sources.
 func (r *Rollout) NewPodHasReadSources() bool {
-	return r.anyNew(func(pod *freshness.Pod) bool { return !pod.StartedAt.IsZero() || pod.Failing })
+	return r.anyNew(hasReadSources)
 }
+
+func hasReadSources(pod *freshness.Pod) bool { return !pod.StartedAt.IsZero() || pod.Failing }
 
 // MayFixNewPods reports whether a restart for the stale changes may interrupt the rollout, because a new Pod that lacks one of these
 // changes crashes or takes too long to become ready. It also returns when to check again, zero if all such Pods are ready.

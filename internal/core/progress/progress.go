@@ -104,7 +104,7 @@ func (r *Rollout) check(stored *v1alpha1.Progress, dueAt time.Time, estimateLast
 		result.Record = newRecord(r.Revision.Name, counts, estimateLastProgress())
 	case r.advancedSince(stored):
 		result.Record = newRecord(r.Revision.Name, counts.Max(countsOf(stored)), r.progressTimeAfter(stored.MadeAt.Time))
-		result.Minor = r.replacedAll(stored) == r.replacedAll(result.Record) // OnlyTurnover counts from the last replacement.
+		result.Minor = r.replacedAll(stored) == r.replacedAll(result.Record) // Turnover counts from the last replacement.
 	}
 	result.RecheckAt = result.Record.MadeAt.Add(r.diagnoseAfter())
 	if r.Stalled(result.Record) {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
@@ -28,10 +27,9 @@ type Soak struct {
 // Pending reports whether the soak is still running.
 func (s Soak) Pending() bool { return !s.EndsAt.IsZero() }
 
-// Soak returns the rest of the soak of a canary whose rollout is done. before describes the workload before the restart, nil if unknown.
-// With ignoreNotReady, the restart is known not to be responsible for the Pods that are not ready.
-func (r *Rollout) Soak(length time.Duration, before *v1alpha1.Health, ignoreNotReady bool) Soak {
-	pods := r.soakingPods(before, ignoreNotReady)
+// Soak returns the rest of the soak of a canary whose rollout is done.
+func (r *Rollout) Soak(length time.Duration, restart Restart) Soak {
+	pods := r.podsUnderTest(restart)
 	since := r.Now // The Pods may be newer than the status of the workload.
 	if len(pods) > 0 {
 		since = pods[len(pods)-1].StableSince
@@ -83,24 +81,23 @@ func soakEnd(stableSince time.Time, length time.Duration) time.Time {
 	return stableSince.Add(length + time.Second)
 }
 
-// soakingPods returns the Pods that have to stay ready, the longest stable first. It leaves out as many Pods as scaling has added since
-// the restart, or a busy autoscaler would start the soak again for ever.
-func (r *Rollout) soakingPods(before *v1alpha1.Health, ignoreNotReady bool) (pods []freshness.Pod) {
-	for _, pod := range r.Pods {
-		belowPartition := r.State.Partitioned && !r.isNew(&pod)
-		ignored := pod.NotReady && ignoreNotReady
-		if pod.Terminating() || belowPartition || ignored {
+// podsUnderTest returns the Pods that have to stay ready, the longest stable first. An added Pod is among them only once it shows a fault,
+// or a busy autoscaler would start the soak again for ever.
+func (r *Rollout) podsUnderTest(restart Restart) (pods []freshness.Pod) {
+	counting := r.Unready(restart).Counting()
+	for _, replica := range r.replicas(restart) {
+		pod := *replica.Pod
+		switch {
+		case pod.Name == "", r.State.Partitioned && !r.isNew(&pod):
 			continue
-		}
-		if pod.NotReady {
+		case counting.has(&pod):
 			pod.StableSince = r.Now
+		case pod.NotReady, replica.added && !pod.Restarted:
+			continue
 		}
 		pod.StableSince = timeutil.Latest(pod.StableSince, pod.ScheduledAt)
 		pods = append(pods, pod)
 	}
 	slices.SortStableFunc(pods, func(a, b freshness.Pod) int { return a.StableSince.Compare(b.StableSince) })
-	if before != nil {
-		return pods[:min(len(pods), max(1, int(before.Replicas)))]
-	}
 	return pods
 }

@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -11,28 +12,33 @@ import (
 func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 	const length = 59 * time.Second // With the second that timestamps lack, a minute.
 	stableFor := func(d time.Duration) freshness.Pod {
-		return freshness.Pod{CreatedAt: ago(d), Health: freshness.Health{StableSince: ago(d)}}
+		return freshness.Pod{Name: fmt.Sprint("web-", d), CreatedAt: ago(d), Health: freshness.Health{StableSince: ago(d)}}
 	}
 	crashed := notReadyPod("web-b", "web-2", freshness.Health{Restarted: true})
 	crashed.CreatedAt = noon
+	crashed.Node = "lost"
+	betweenCrashes := stableFor(20 * time.Second)
+	betweenCrashes.Restarted = true
+	scaled := Restart{Before: &v1alpha1.Health{Replicas: 1}, SoakingSince: ago(time.Minute)}
 	notReadyFor := func(d time.Duration) freshness.Pod {
 		return freshness.Pod{Name: "web-b", CreatedAt: ago(d), NotReady: true}
 	}
 	for name, tc := range map[string]struct {
-		second         freshness.Pod
-		before         *v1alpha1.Health
-		ignoreNotReady bool
-		want           Soak
+		second  freshness.Pod
+		restart Restart
+		want    Soak
 	}{
 		"both Pods have stayed ready":          {second: stableFor(time.Minute)},
 		"one has not":                          {second: stableFor(20 * time.Second), want: Soak{EndsAt: noon.Add(40 * time.Second)}},
-		"scaling has added that Pod":           {second: stableFor(20 * time.Second), before: &v1alpha1.Health{Replicas: 1}},
+		"scaling has added that Pod":           {second: stableFor(20 * time.Second), restart: scaled},
+		"it did so during the rollout":         {second: stableFor(20 * time.Second), restart: Restart{Before: scaled.Before}, want: Soak{EndsAt: noon.Add(40 * time.Second)}},
+		"the added Pod has crashed":            {second: betweenCrashes, restart: scaled, want: Soak{EndsAt: noon.Add(40 * time.Second), RestartedPod: "web-20s"}},
 		"a container has restarted":            {second: crashed, want: Soak{EndsAt: noon.Add(time.Minute), RestartedPod: "web-b"}},
-		"that Pod was down before":             {second: crashed, ignoreNotReady: true},
+		"that Pod does not count":              {second: crashed, restart: Restart{NotReadyNodes: []string{"lost"}}},
 		"a Pod may still become ready in time": {second: notReadyFor(deadline + length), want: Soak{EndsAt: noon.Add(time.Minute)}},
 		"it has had its time":                  {second: notReadyFor(deadline + time.Minute), want: Soak{EndsAt: noon.Add(time.Minute), OverduePod: "web-b"}},
 	} {
-		if got := newRollout(tc.second, stableFor(time.Hour)).Soak(length, tc.before, tc.ignoreNotReady); got != tc.want {
+		if got := newRollout(tc.second, stableFor(time.Hour)).Soak(length, tc.restart); got != tc.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
 		}
 	}
@@ -41,15 +47,15 @@ func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 func TestAPodThatHasLastedSinceItsContainerRestartedIsNotNamed(t *testing.T) {
 	recovered := freshness.Pod{Name: "web-a", Health: freshness.Health{Restarted: true, StableSince: ago(time.Hour)}}
 	replacement := freshness.Pod{Name: "web-b", CreatedAt: noon, Health: freshness.Health{StableSince: noon}}
-	if got := newRollout(recovered, replacement).Soak(time.Minute, nil, false); !got.Pending() || got.RestartedPod != "" {
+	if got := newRollout(recovered, replacement).Soak(time.Minute, Restart{}); !got.Pending() || got.RestartedPod != "" {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestWithOnDeleteTheSoakSaysWhenItIsOverdue(t *testing.T) {
-	r := newRollout(freshness.Pod{CreatedAt: ago(deadline), NotReady: true}, freshness.Pod{CreatedAt: ago(time.Hour)})
+	r := newRollout(freshness.Pod{Name: "web-a", CreatedAt: ago(deadline), NotReady: true}, freshness.Pod{Name: "web-b", CreatedAt: ago(time.Hour)})
 	r.State.OnDelete = true
-	if got := r.Soak(59*time.Second, nil, false); !got.OverdueAt.Equal(noon.Add(time.Minute)) || got.OverduePod != "" {
+	if got := r.Soak(59*time.Second, Restart{}); !got.OverdueAt.Equal(noon.Add(time.Minute)) || got.OverduePod != "" {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -61,7 +67,7 @@ func TestAnOldPodThatDoesNotTerminateMakesTheSoakOverdue(t *testing.T) {
 	} {
 		r := newRollout(freshness.Pod{Name: "web-a", CreatedAt: ago(time.Hour), GracePeriodEnd: ago(sinceGracePeriod)})
 		r.State.OnDelete = true
-		if got := r.Soak(59*time.Second, nil, false); got != want {
+		if got := r.Soak(59*time.Second, Restart{}); got != want {
 			t.Errorf("%s after the grace period: got %+v, want %+v", sinceGracePeriod, got, want)
 		}
 	}

@@ -43,11 +43,11 @@ func TestOnlyACanaryRecordsTheCrashesOfARolloutThatTookOver(t *testing.T) {
 	}
 }
 
-func TestOnlyACanaryWithOnDeleteIsBlockedByANewPod(t *testing.T) {
-	for canary, want := range map[bool]string{true: v1alpha1.ReasonRolloutBlocked, false: v1alpha1.ReasonAwaitingManualReplacement} {
+func TestARestartWithOnDeleteIsBlockedByANewPod(t *testing.T) {
+	for _, canary := range []bool{true, false} {
 		f := replacingPods(t, canary, true)
 		f.expectAfter(f.facts.Policy.RolloutDeadline().Seconds()-1, v1alpha1.ReasonAwaitingManualReplacement)
-		f.expectAfter(1, want)
+		f.expectAfter(1, v1alpha1.ReasonRolloutBlocked)
 		if requeststatus.Restarting(&f.status) {
 			t.Errorf("canary %t: the restart counts toward the concurrency limits", canary)
 		}

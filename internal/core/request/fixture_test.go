@@ -86,7 +86,7 @@ func (f *fixture) readRevision() *rollout.Revision {
 	return &f.revision
 }
 
-// readPods returns the Pods. A Pod without an origin runs, and is of the current template.
+// readPods returns the Pods. A Pod without an origin runs, and is of the current template unless OnDelete has kept it.
 func (f *fixture) readPods() []freshness.Pod {
 	pods := slices.Clone(f.pods)
 	for i := range pods {
@@ -94,6 +94,9 @@ func (f *fixture) readPods() []freshness.Pod {
 		if pod := &pods[i]; pod.Origin.Controller == "" {
 			pod.Origin.Controller = f.revision.Name
 			pod.StartedAt = pod.ScheduledAt
+			if f.facts.Rollout.OnDelete && pod.CreatedAt.Before(f.revision.CreatedAt) {
+				pod.Origin.Controller = "web-0"
+			}
 		}
 	}
 	return pods

@@ -50,10 +50,12 @@ func podsCrashingMessage(facts *assess.Facts) string {
 		"if the new value is the cause, fix the Secret or ConfigMap and KICK restarts the workload again")
 }
 
+const onDeleteAdvice = "fix the cause, and delete the Pod unless it recovers, because the update strategy is OnDelete"
+
 // soakOverdueMessage takes a Pod and what it fails to do.
 func soakOverdueMessage(pod, goal string) string {
 	return textutil.JoinParts(fmt.Sprintf("Pod %s of this canary does not %s, so the workloads that wait for it do not restart", pod, goal),
-		"fix the cause, and delete the Pod unless it recovers, because the update strategy is OnDelete")
+		onDeleteAdvice)
 }
 
 func soakCannotStartMessage(pod string) string {

@@ -266,39 +266,6 @@ func (d decision) followRollout() Step {
 	}
 }
 
-// soak waits while the new Pods of a canary have to stay ready. Pods in a crash loop are ready for moments, which does not clear the reason
-// PodsCrashing.
-func (d decision) soak() Step {
-	goal := "become ready"
-	if length := d.facts.Policy.CanarySoak(); length > 0 {
-		goal = fmt.Sprintf("stay ready for %s (the soak time)", length)
-	}
-	message := "this workload is a canary, so its new Pods have to " + goal + " before other workloads restart"
-	if d.facts.Policy.Canaries() == 0 && d.facts.HasCanaryLabel {
-		message = textutil.JoinParts(fmt.Sprintf("this workload has the label %s, so its new Pods have to %s", v1alpha1.CanaryLabel, goal),
-			"other workloads wait for it only if their policy sets restart.canary")
-	}
-	if pod := d.Soak.RestartedPod; pod != "" {
-		message = textutil.JoinParts(message, "a container of Pod "+pod+" has restarted, so the soak time starts again")
-	}
-	phase := v1alpha1.PhaseExecuting
-	if d.Stamp != assess.OnTemplate || !d.Stage.Executing() {
-		phase = v1alpha1.PhaseWaitingForRollout
-	}
-	switch {
-	case d.facts.Rollout.OnDelete && d.Soak.OverduePodTerminating:
-		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, soakCannotStartMessage(d.Soak.OverduePod))
-	case d.facts.Rollout.OnDelete && d.Soak.OverduePod != "": // No deadline ends such a restart.
-		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.Soak.OverduePod, goal))
-	case phase == v1alpha1.PhaseWaitingForRollout:
-		return d.wait(phase, v1alpha1.ReasonRolloutInProgress, message)
-	case d.Soak.RestartedPod != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, message)
-	default:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonSoaking, message)
-	}
-}
-
 // drain waits for terminating old Pods.
 func (d decision) drain() (step Step) {
 	message := "waiting for " + textutil.Plural(len(d.Terminating.Pods), "old Pod", "old Pods") + " to finish shutting down"
@@ -334,11 +301,16 @@ func (d decision) awaitResume() Step {
 }
 
 func (d decision) awaitReplacement() Step {
-	if d.OverduePod != "" {
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.OverduePod, "become ready"))
-	}
 	message := "KICK has set the restartedAt annotation, but the update strategy is OnDelete: delete the old Pods to finish the restart"
-	if !d.RolloutDone {
+	switch {
+	case d.OverduePod != "" && d.Restart.Soaking:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.OverduePod, "become ready"))
+	case d.OverduePod != "":
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked,
+			textutil.JoinParts("the new Pod "+d.OverduePod+" does not become ready", onDeleteAdvice))
+	case len(d.AwaitedPods) > 0:
+		message = "the old Pods are gone, and the restart finishes when these are ready: " + textutil.JoinShort(d.AwaitedPods.Descriptions())
+	case !d.RolloutDone:
 		message = "the update strategy is OnDelete, so the restart finishes when you have deleted all old Pods: " + d.facts.Rollout.Message
 	}
 	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)

@@ -121,6 +121,7 @@ func (d decision) restartRecord(reason string) *v1alpha1.Rollout {
 	restart := d.Restart.DeepCopy()
 	if restart != nil {
 		restart.BlockedOnDelete = d.facts.Rollout.OnDelete && reason == v1alpha1.ReasonRolloutBlocked
+		restart.SoakingSince = d.soakingSince()
 	}
 	return restart
 }

@@ -35,7 +35,7 @@ func Message(a *assess.Assessment, facts *assess.Facts) string {
 	}
 	if pods := a.Unverified.NotReadyPods; len(pods) > 0 {
 		message = textutil.JoinParts(message,
-			"these Pods were already down before the restart or were added after it, and are not ready: "+textutil.JoinShort(pods))
+			"these Pods do not count against the restart, and are not ready: "+textutil.JoinShort(pods))
 	}
 	if a.Completion == assess.CompleteAfterFailure && facts.Rollout.Replicas == 0 {
 		message = textutil.JoinParts(message, "the workload has no replicas now, so its Pods may fail again when you scale it up")

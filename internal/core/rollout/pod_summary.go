@@ -23,21 +23,12 @@ type PodSummary struct {
 	NotReadyNodes []string
 	// OtherPodsMissing is true if some Pods are missing for another reason than a node that is not ready.
 	OtherPodsMissing bool
-	// Unready are the Pods of the current template that are not ready.
-	Unready []UnreadyPod
+	// NodeCreatedAt says when the nodes of the unready Pods joined the cluster, once KICK has read them.
+	NodeCreatedAt map[string]time.Time
 	// HasOldPods is true if a Pod of another template still has to be replaced.
 	HasOldPods bool
 	// NodesForbidden says why KICK has no permission to read nodes. It is empty if KICK read them.
 	NodesForbidden string
-}
-
-// UnreadyPod is a Pod that is not ready.
-type UnreadyPod struct {
-	// Pod is its name, and Identity its StableIdentity.
-	Pod, Identity string
-	CreatedAt     time.Time
-	// NodeCreatedAt is when the node of a DaemonSet's Pod joined the cluster, zero if unknown.
-	NodeCreatedAt time.Time
 }
 
 // BlockedOnlyByNodes reports whether the rollout would be complete if all nodes were ready.
@@ -60,7 +51,7 @@ func (s State) SummarizePods(pods []corev1.Pod, current *Revision, notReadyNodes
 		if pod.DeletionTimestamp != nil && !hasRevision(pod, current) {
 			found.GracePeriodEnd = timeutil.Latest(found.GracePeriodEnd, pod.DeletionTimestamp.Time)
 		}
-		found.addPod(pod, current)
+		found.HasOldPods = found.HasOldPods || awaitsReplacement(pod, current)
 		switch key := replicaKey(pod); {
 		case key == "" || updatedAndReady:
 		case notReadyNodes[pod.Spec.NodeName]:
@@ -76,15 +67,9 @@ func (s State) SummarizePods(pods []corev1.Pod, current *Revision, notReadyNodes
 	return found
 }
 
-// addPod updates HasOldPods and Unready for a Pod. It ignores terminating Pods, and finished Pods of a ReplicaSet.
-func (s *PodSummary) addPod(pod *corev1.Pod, current *Revision) {
-	switch {
-	case replicaKey(pod) == "" || pod.DeletionTimestamp != nil:
-	case !hasRevision(pod, current):
-		s.HasOldPods = true
-	case !IsPodReady(pod):
-		s.Unready = append(s.Unready, UnreadyPod{Pod: pod.Name, Identity: StableIdentity(pod), CreatedAt: pod.CreationTimestamp.Time})
-	}
+// awaitsReplacement reports whether a Pod has another template. It ignores terminating Pods, and finished Pods of a ReplicaSet.
+func awaitsReplacement(pod *corev1.Pod, current *Revision) bool {
+	return replicaKey(pod) != "" && pod.DeletionTimestamp == nil && !hasRevision(pod, current)
 }
 
 // StableIdentity names what a Pod shares with its replacement: its node in a DaemonSet, and its name in a StatefulSet. It is empty for the
@@ -123,8 +108,9 @@ func targetNode(affinity *corev1.Affinity) string {
 func NodesWithUnreadyPods(pods []corev1.Pod) []string {
 	var nodes []string
 	for i := range pods {
-		if pod := &pods[i]; pod.Spec.NodeName != "" && replicaKey(pod) != "" && !IsPodReady(pod) {
-			nodes = append(nodes, pod.Spec.NodeName)
+		pod := &pods[i]
+		if node := cmp.Or(pod.Spec.NodeName, targetNode(pod.Spec.Affinity)); node != "" && replicaKey(pod) != "" && !IsPodReady(pod) {
+			nodes = append(nodes, node)
 		}
 	}
 	slices.Sort(nodes)

@@ -83,7 +83,7 @@ func TestSummarizePods(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := rollout.State{Missing: tc.missing}.SummarizePods(tc.pods, current, map[string]bool{"down": true})
-			if diff := cmp.Diff(tc.want, got, cmpopts.IgnoreFields(got, "Unready", "HasOldPods")); diff != "" || got.BlockedOnlyByNodes() != tc.onlyNodes {
+			if diff := cmp.Diff(tc.want, got, cmpopts.IgnoreFields(got, "HasOldPods")); diff != "" || got.BlockedOnlyByNodes() != tc.onlyNodes {
 				t.Errorf("blocked only by nodes: %v, want %v (-want +got):\n%s", got.BlockedOnlyByNodes(), tc.onlyNodes, diff)
 			}
 		})
@@ -91,12 +91,9 @@ func TestSummarizePods(t *testing.T) {
 }
 
 func TestPodSummarySeparatesUnreadyNewPodsFromOldPods(t *testing.T) {
-	createdAt := podOnNode("a").CreationTimestamp.Time
-	for revision, want := range map[string]rollout.PodSummary{
-		"log-1": {HasOldPods: true}, "log-2": {Unready: []rollout.UnreadyPod{{Pod: "log-a", CreatedAt: createdAt}}},
-	} {
+	for revision, old := range map[string]bool{"log-1": true, "log-2": false} {
 		got := rollout.State{}.SummarizePods([]corev1.Pod{podOnNode("a", controlledBy(revision), unready)}, &rollout.Revision{Name: "log-2"}, nil)
-		if got.HasOldPods != want.HasOldPods || !cmp.Equal(got.Unready, want.Unready) {
+		if got.HasOldPods != old {
 			t.Errorf("a Pod of %s: %+v", revision, got)
 		}
 	}

@@ -106,6 +106,7 @@ func (d Decision) withNewTrials(trials canary.Trials) canary.Trials {
 		at := cmp.Or(d.Tries[source], d.Facts.Changes[source])
 		change := v1alpha1.SourceChange{Kind: source.Kind, Name: source.Name, ChangedAt: metav1.NewMicroTime(at)}
 		trial := v1alpha1.Trial{Kind: d.Facts.Kind, Name: d.Facts.Name, Change: change, Result: v1alpha1.TrialTrying, StartedAt: d.now()}
+		trial.DownBefore = d.wasDownBefore()
 		switch earlier := trials.Of(source); {
 		case len(earlier.Since(at)) > 0:
 		case !d.Tries[source].IsZero():
@@ -118,6 +119,14 @@ func (d Decision) withNewTrials(trials canary.Trials) canary.Trials {
 		}
 	}
 	return trials
+}
+
+// wasDownBefore reports whether the workload lacks Pods for a reason that is older than its last change, and is none that it has tried.
+func (d Decision) wasDownBefore() bool {
+	if open := d.Facts.Trials.Unresolved(); len(open) > 0 {
+		return len(open.Suspect()) == 0
+	}
+	return !d.Facts.Rollout.Available || d.rollout().OlderPodDown(d.Facts.Changes.Latest())
 }
 
 // withScope adds the policies under which other namespaces rely on a trial. The labels that decide this go with the namespace.
@@ -212,22 +221,21 @@ func (d Decision) podsHaveLastChange(source sourceref.Source) bool {
 	return !d.Assessment.Adoption.Trusted[source].IsZero() || len(results.Unproven()) == 0
 }
 
-// soak returns the rest of the soak. Without a restart by KICK, nothing tells how many Pods scaling has added, and one Pod is enough.
+// soak returns the rest of the soak. Of a workload that was deployed with the change, any Pod but the first may have come by scaling.
 func (d Decision) soak() progress.Soak {
 	a := d.Assessment
 	if !a.RolloutDone {
 		return progress.Soak{}
 	}
-	before := &v1alpha1.Health{Replicas: 1}
-	if a.Stamp.Written() {
-		before = a.Restart.Before
+	baseline := a.Baseline
+	if !a.Stamp.Written() && !slices.ContainsFunc(d.Facts.Trials, isOpen) {
+		baseline.Before = &v1alpha1.Health{Replicas: 1}
+		baseline.Succeeded = true
 	}
-	return d.rollout().Soak(d.Facts.Policy.CanarySoak(), before, len(a.UnrelatedNotReady)+len(a.NotReadyNodes) > 0)
+	return d.rollout().Soak(d.Facts.Policy.CanarySoak(), baseline)
 }
 
-func (d Decision) rollout() *progress.Rollout {
-	return &progress.Rollout{State: d.Facts.Rollout, Snapshot: d.Facts.Snapshot, Deadline: d.Facts.Policy.RolloutDeadline(), Now: d.Now}
-}
+func (d Decision) rollout() *progress.Rollout { return d.Facts.RolloutAt(d.Now) }
 
 func (d Decision) now() metav1.MicroTime {
 	return metav1.NewMicroTime(d.Now.Truncate(time.Microsecond))

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -25,29 +23,30 @@ func checkRequests(ctx context.Context, c *checker) {
 		return
 	}
 	checkFlapping(c, list.Items)
-	stalledCount := 0
+	needAttention := 0
 	waiting := 0
 	for i := range list.Items {
 		request := &list.Items[i]
 		if request.Status.Phase.Waiting() {
 			waiting++
 		}
-		stalled := meta.FindStatusCondition(request.Status.Conditions, v1alpha1.ConditionStalled)
-		if stalled == nil || stalled.Status != metav1.ConditionTrue {
+		awaitsDeletion := requeststatus.StageOf(&request.Status) == requeststatus.AwaitingReplacement
+		awaitsResume := request.Status.Ready().Reason == v1alpha1.ReasonPaused
+		if !requeststatus.IsStalled(&request.Status) && !awaitsDeletion && !awaitsResume {
 			continue
 		}
-		stalledCount++
-		if stalledCount <= maxReportedWorkloads {
+		needAttention++
+		if needAttention <= maxReportedWorkloads {
 			target := connection.TargetOf(request)
 			c.report(Warning, fmt.Sprintf("run kubectl kick explain %s -n %s", target.ID(), request.Namespace),
-				"%s, %s: %s", displayName(target), stalled.Reason, stalled.Message)
+				"%s, %s: %s", displayName(target), request.Status.Ready().Reason, request.Status.Ready().Message)
 		}
 	}
-	if stalledCount > maxReportedWorkloads {
+	if needAttention > maxReportedWorkloads {
 		c.report(Warning, "run kubectl kick status -A", "%s your attention",
-			textutil.Plural(stalledCount-maxReportedWorkloads, "more restart needs", "more restarts need"))
+			textutil.Plural(needAttention-maxReportedWorkloads, "more restart needs", "more restarts need"))
 	}
-	if stalledCount == 0 {
+	if needAttention == 0 {
 		c.ok("no restart%s needs your attention; %s waiting", c.inScope(), textutil.Plural(waiting, "restart is", "restarts are"))
 	}
 }

@@ -7,10 +7,9 @@ import (
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -77,7 +76,7 @@ func (g canaryGroup) writeToCanary(ctx context.Context, s *session.Session, key 
 	}
 }
 
-// writeToFollower stores the decision on a follower's request. That needs no canary, and covers all failed canaries of the follower.
+// writeToFollower stores the decision on a follower's request. That needs no canary, and covers the canaries that its message names.
 func (g canaryGroup) writeToFollower(ctx context.Context, s *session.Session, key workload.Key, decision v1alpha1.Proceed) error {
 	namesCanary := g.canary != nil && connection.TargetOf(g.canary) == key
 	if namesCanary || g.followers[0].Status.Gate.Trial == "" {

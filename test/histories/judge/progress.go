@@ -22,14 +22,20 @@ type Proceed struct {
 	Others []Workload
 }
 
+// GoodChange is new content for all sources, under a policy with a canary and no other rule, while nobody has repaired the workloads.
+type GoodChange struct {
+	At time.Time
+	// Before are all workloads at that time, and After the same ones once their rollouts have had time.
+	Before, After []Workload
+}
+
 // onTime: while every gate is open and no rollout runs, a stale workload does not wait for MaxDelay without KICK beginning a restart.
 func (t *Trace) onTime() (broken []string) {
 	for _, calm := range t.Calms {
 		period := span{calm.From, calm.From.Add(MaxDelay)}
 		rolling := slices.ContainsFunc(slices.Concat(calm.Before, calm.After), func(w Workload) bool { return w.Unsettled })
 		restarted := slices.ContainsFunc(t.Patches, func(patch Patch) bool { return period.has(patch.At) })
-		needsCanary := slices.ContainsFunc(t.policies(period), func(policy Policy) bool { return policy.Canary })
-		if rolling || restarted || needsCanary {
+		if rolling || restarted {
 			continue
 		}
 		for _, w := range calm.After {
@@ -49,6 +55,20 @@ func (t *Trace) openAt(w Workload, at time.Time) bool {
 		}
 	}
 	return true
+}
+
+// followers: a workload that is healthy and can restart by itself gets a good change, whatever is wrong with the other workloads.
+func (t *Trace) followers() (broken []string) {
+	for _, change := range t.GoodChanges {
+		for i, w := range change.After {
+			lacking := t.lacking(w, span{change.At, change.At})
+			canGoFirst := !change.Before[i].Unsettled && !w.OnDelete && t.openAt(w, change.At)
+			if lacking != "" && canGoFirst {
+				broken = append(broken, fmt.Sprintf("Followers: the content is good from %s on, and %s", clock(change.At), lacking))
+			}
+		}
+	}
+	return broken
 }
 
 // wayOut: one proceed frees all followers of a failed canary.

@@ -1,15 +1,17 @@
-// Package judge checks eleven promises about the outcome of a history. It reads only the trace that the model has written, and imports
+// Package judge checks thirteen promises about the outcome of a history. It reads only the trace that the model has written, and imports
 // nothing of KICK. It predicts none of KICK's steps, and no message of KICK excuses anything.
 //
 //	Promise       File         In short
 //	No loss       content.go   At the end, every container has the current content.
 //	True success  content.go   A reported success is true.
+//	Sound Pods    pods.go      No restart succeeds, and no trial passes, with a broken Pod in place of a healthy one.
 //	True exit     exit.go      An exit code of 0 is true.
 //	Due exit      pipeline.go  A good rotation gets its exit code of 0.
 //	Gate          gate.go      Every rule was open at each restart.
 //	Limits        limits.go    No more rollouts run than a limit allows.
 //	Canary        canary.go    A second workload gets content only after a Pod has stayed ready with it.
 //	On time       progress.go  A restart that nothing blocks begins within MaxDelay.
+//	Followers     progress.go  Good content reaches every healthy workload under a canary policy.
 //	Way out       progress.go  One proceed frees the followers of a failed canary.
 //	Economy       economy.go   Every restart has a cause of its own.
 //	Quiet         quiet.go     KICK writes nothing at rest, and never shows a value.
@@ -33,17 +35,19 @@ type Trace struct {
 	ValueMark string
 
 	// What users and tools have done.
-	Writes   []Write
-	Policies []Policy
-	Blocks   []Block
-	Acts     []Act
-	Hazards  []Hazard
-	Calms    []Calm
-	Proceeds []Proceed
+	Writes      []Write
+	Policies    []Policy
+	Blocks      []Block
+	Acts        []Act
+	Hazards     []Hazard
+	Calms       []Calm
+	Proceeds    []Proceed
+	GoodChanges []GoodChange
 
 	// What KICK has done.
 	Patches     []Patch
 	Successes   []Success
+	Completions []Completion
 	Revocations []Revocation
 	Deliveries  []Delivery
 	Attempts    []Attempt
@@ -124,6 +128,8 @@ type Workload struct {
 	Paused      bool
 	// Unsettled is true while a Pod is missing, outdated or not ready.
 	Unsettled bool
+	// OnDelete is true if a restart replaces no Pod.
+	OnDelete bool
 	// Failed is true if its request shows a failure.
 	Failed bool
 }
@@ -141,8 +147,13 @@ type Pod struct {
 	// Outdated is true if the Pod is of an earlier template, so that it is replaced without a further restart.
 	Outdated bool
 	// Held is true below a partition, where no restart replaces a Pod.
-	Held  bool
-	Reads []Read
+	Held bool
+	// Identity is what the Pod shares with its replacement. It is empty where all Pods are alike.
+	Identity string
+	// Broken is true if the Pod cannot stay ready with the content that it has read.
+	Broken                       bool
+	Ready, WasReady, Terminating bool
+	Reads                        []Read
 }
 
 // Read is the content that a container got through one use.
@@ -181,7 +192,7 @@ type End struct {
 // Broken describes each broken promise.
 func (t *Trace) Broken() []string {
 	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueExit(), t.dueExit(), t.gate(), t.limits(), t.canary(),
-		t.onTime(), t.wayOut(), t.economy(), t.quiet())
+		t.soundPods(), t.onTime(), t.followers(), t.wayOut(), t.economy(), t.quiet())
 }
 
 // span is a period with both of its ends.

@@ -429,6 +429,16 @@ spec:
                         description: replicas is the desired number of Pods.
                         format: int32
                         type: integer
+                      starting:
+                        description: |-
+                          starting repeats the entries of unready whose Pod had not failed, for example because it was waiting for a node. If the replacement
+                          of such a Pod fails, the restart fails.
+                        items:
+                          maxLength: 253
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: atomic
                       unready:
                         description: |-
                           unready has one entry for each Pod that is not ready, up to 64. The entry is the node name for a DaemonSet, and the Pod name for a
@@ -891,6 +901,12 @@ spec:
                     description: soaking is true until the new Pods of a canary have
                       stayed ready for the policy's restart.canarySoak.
                     type: boolean
+                  soakingSince:
+                    description: soakingSince is since when a canary has been soaking
+                      without a failing Pod. A Pod that scaling adds later does not
+                      extend the soak.
+                    format: date-time
+                    type: string
                   stamp:
                     description: |-
                       stamp is the value that KICK sets to trigger the restart: the restartedAt annotation (RFC 3339 with a fraction of a second), or

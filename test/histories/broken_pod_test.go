@@ -1,0 +1,84 @@
+package histories
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// withOneBrokenPod restarts a canary, and the last of its new Pods to start has the defect. The scenario's workload is the follower.
+func withOneBrokenPod(t *testing.T, kind v1alpha1.WorkloadKind, flaw defect) (*scenario, *workload) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	spec := workloadSpec{replicas: 4}
+	if kind == v1alpha1.DaemonSet {
+		spec.replicas = 2
+	}
+	canary := s.c.create(workloadKey{kind, "canary"}, spec, fastTiming)
+	canary.parallel = true
+	canary.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+	canary.store()
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
+	s.setCanarySoak(15 * time.Second)
+	s.startLeader()
+	s.c.advance(time.Minute)
+	s.rotate("2" + string(inOnePod+flaw))
+	return s, canary
+}
+
+func TestACanaryDoesNotPassWhileOneOfItsPodsIsBroken(t *testing.T) {
+	scaleAfter := func(d time.Duration) func(*workload) {
+		return func(w *workload) {
+			w.c.advance(d)
+			w.scaleTo(w.spec.replicas + 1)
+		}
+	}
+	for name, then := range map[string]func(*workload){
+		"it is scaled up during the rollout": scaleAfter(time.Second),
+		"it is scaled up afterwards":         scaleAfter(2 * time.Minute),
+		"it is scaled up after its deadline": scaleAfter(time.Hour),
+		"the broken Pod is deleted too": func(w *workload) {
+			scaleAfter(2 * time.Minute)(w)
+			w.c.advance(2 * time.Minute)
+			w.deletePod(w.pods[slices.IndexFunc(w.pods, (*pod).broken)])
+			w.resync()
+		},
+		"it is restarted again": func(w *workload) {
+			w.c.advance(time.Hour)
+			w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.c.now), RequestedBy: "alice"})
+		},
+	} {
+		for _, kind := range builtinKinds {
+			for _, flaw := range []defect{crashes, exits, staysNotReady} {
+				t.Run(fmt.Sprint(name, "/", kind, flaw), func(t *testing.T) {
+					s, canary := withOneBrokenPod(t, kind, flaw)
+					then(canary)
+					s.c.advance(time.Hour)
+					s.expectCanaryFailed(s.w)
+					s.rotate("3")
+					s.c.advance(time.Hour)
+					s.expectPhase(v1alpha1.PhaseSucceeded)
+				})
+			}
+		}
+	}
+}
+
+func TestAnAddedPodWithoutANodeRaisesNoAlarm(t *testing.T) {
+	for _, kind := range builtinKinds {
+		s, canary := withOneBrokenPod(t, kind, noDefect)
+		s.c.advance(12 * time.Second)
+		canary.timing.schedule = 24 * time.Hour
+		canary.scaleTo(canary.spec.replicas + 1)
+		s.c.advance(time.Minute)
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+		if got := s.c.describeRequest(canary); !strings.Contains(got, "(added by scaling)") {
+			t.Errorf("the %s is %s", kind, got)
+		}
+	}
+}

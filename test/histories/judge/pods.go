@@ -1,0 +1,53 @@
+package judge
+
+import (
+	"fmt"
+	"time"
+)
+
+// Completion is a request that succeeds, or a trial that passes.
+type Completion struct {
+	At time.Time
+	Workload
+	OfTrial bool
+}
+
+// soundPods: nothing completes while a Pod that the last restart has put in place of a healthy one has never recovered. For a request, a
+// Pod has recovered once it is ready. A trial is about staying ready. The nodes of the model are always ready.
+func (t *Trace) soundPods() (broken []string) {
+	for _, done := range t.Completions {
+		restart := t.lastPatch(done.Name, done.At)
+		healthy := map[string]bool{}
+		down := map[string]int{}
+		for _, pod := range restart.Pods {
+			switch {
+			case pod.Ready && !pod.Broken:
+				healthy[pod.Identity] = true
+			case !pod.Terminating:
+				down[pod.Identity]++
+			}
+		}
+		for _, pod := range done.Pods {
+			recovered := pod.WasReady && !done.OfTrial
+			isNew := span{restart.At, done.At.Add(-t.Lag)}.has(pod.ScheduledAt) && !pod.Terminating && !pod.Held
+			if !isNew || !pod.Broken || recovered || !healthy[pod.Identity] {
+				continue
+			}
+			if down[pod.Identity]--; down[pod.Identity] < 0 {
+				broken = append(broken, fmt.Sprintf("Sound Pods: %s completes at %s, and Pod %s is broken since the restart at %s",
+					done.Name, clock(done.At), pod.Name, clock(restart.At)))
+			}
+		}
+	}
+	return broken
+}
+
+// lastPatch returns the last restart of a workload before some time, the zero value for none.
+func (t *Trace) lastPatch(workload string, before time.Time) (last Patch) {
+	for _, patch := range t.Patches {
+		if patch.Name == workload && patch.At.Before(before) {
+			last = patch
+		}
+	}
+	return last
+}

@@ -1,0 +1,98 @@
+package histories
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// forOnDelete runs a scenario a minute after KICK has restarted a workload with OnDelete for the given value.
+func forOnDelete(t *testing.T, value string, run func(*scenario)) {
+	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.StatefulSet, v1alpha1.DaemonSet} {
+		t.Run(string(kind), func(t *testing.T) {
+			s := newScenario(t, kind, 1)
+			s.w.parallel = true
+			s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
+			s.startLeader()
+			s.c.advance(time.Minute)
+			s.rotate(value)
+			s.c.advance(time.Minute)
+			run(s)
+		})
+	}
+}
+
+// replaceOutdated is an operator that replaces each Pod of an outdated revision.
+func (s *scenario) replaceOutdated() {
+	s.c.advance(time.Minute)
+	for _, p := range s.w.live() {
+		if p.outdated() {
+			s.w.deletePod(p)
+			s.w.resync()
+			s.c.advance(time.Minute)
+		}
+	}
+}
+
+func TestOnDeleteRestartsAgainOnceAStalePodHasTheCurrentRevision(t *testing.T) {
+	for name, change := range map[string]func(*scenario){
+		"a change": func(s *scenario) { s.rotate("3") },
+		"a revert": func(s *scenario) { s.rotate("1") },
+		"a manual restart": func(s *scenario) {
+			s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			forOnDelete(t, "2", func(s *scenario) {
+				s.replacePod(time.Minute)
+				s.suspend(true)
+				change(s)
+				s.c.advance(time.Hour)
+				s.expectPhase(v1alpha1.PhaseWaitingForGate)
+				s.expectRestarts(1)
+				s.suspend(false)
+				s.replaceOutdated()
+				s.expectRestarts(2)
+				s.expectPhase(v1alpha1.PhaseSucceeded)
+				s.expectFresh()
+				if first := s.status().History[1]; first.Result != v1alpha1.ResultSuperseded {
+					s.Errorf("the first restart is %+v", first)
+				}
+			})
+		})
+	}
+}
+
+func TestOnDeleteNeedsNoRestartWhileAllStalePodsAreOutdated(t *testing.T) {
+	forOnDelete(t, "2", func(s *scenario) {
+		s.rotate("3")
+		s.replaceOutdated()
+		s.expectOneRestartFixes()
+	})
+}
+
+func TestOnDeleteClaimsNoReplacementAfterARevert(t *testing.T) {
+	forOnDelete(t, "2", func(s *scenario) {
+		s.rotate("1")
+		s.c.advance(time.Minute)
+		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+		if status := s.status(); strings.Contains(status.Ready().Message, "replaced") || status.History[0].Result != v1alpha1.ResultSuperseded {
+			s.Errorf("the status is %+v", status)
+		}
+	})
+}
+
+func TestOnDeleteDoesNotSucceedWithABrokenPod(t *testing.T) {
+	forOnDelete(t, "2"+string(inOnePod+staysNotReady), func(s *scenario) {
+		s.replaceOutdated()
+		s.c.advance(time.Hour)
+		s.expectStalled(v1alpha1.ReasonRolloutBlocked, "does not become ready")
+		s.rotate("3")
+		s.replaceOutdated()
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+	})
+}
