@@ -152,7 +152,7 @@ const (
 	//
 	// ReasonRolloutBlocked (Executing): KICK's restart cannot continue. For example, the rollout has not begun, new Pods cannot start or
 	// have had no node for five minutes, a quota refuses them, a Pod that is down blocks a StatefulSet or Argo Rollout, or the new Pod of
-	// an `OnDelete` canary has not passed within `restart.rolloutDeadline`.
+	// an `OnDelete` workload is not ready within `restart.rolloutDeadline`.
 	// Do: Fix what the message names. Kubernetes can take minutes to create a refused Pod again.
 	ReasonRolloutBlocked = "RolloutBlocked"
 	// ReasonOwnPodsStale (WaitingForRollout): an Argo Rollout [refers to this Deployment by `workloadRef`](rollouts.md), and the Deployment
@@ -181,7 +181,7 @@ const (
 	// again.
 	ReasonPodsCrashing = "PodsCrashing"
 	// ReasonAwaitingManualReplacement (Executing): the workload has the update strategy `OnDelete`, so Kubernetes does not replace its
-	// Pods.
+	// Pods. The reason stays until the new Pods are ready.
 	// Do: Delete the old Pods. KICK never deletes Pods.
 	ReasonAwaitingManualReplacement = "AwaitingManualReplacement"
 	// ReasonRestartDenied (Executing): RBAC or an admission policy denied KICK's update of the workload.

@@ -140,6 +140,9 @@ func fromHistory(r *v1alpha1.KickRequest) (trials canary.Trials) {
 		default:
 			continue
 		}
+		if i == 0 && last.Before != nil {
+			trial.DownBefore = len(last.Before.Unready) > len(last.Before.Starting)
+		}
 		if i == 0 && record.SourcesOmitted > 0 {
 			record.Sources = last.Covers
 		}

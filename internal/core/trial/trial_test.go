@@ -160,3 +160,15 @@ func summary(trials canary.Trials) string {
 	}
 	return strings.Join(words, " ")
 }
+
+// A leader can die between storing a restart and storing its trial.
+func TestATrialFromARequestKnowsWhetherItsCanaryWasDownBefore(t *testing.T) {
+	for want, starting := range map[string][]string{"Trying downBefore": nil, "Trying": {""}} {
+		r := &v1alpha1.KickRequest{Status: soaked().Status}
+		r.Status.CurrentRollout.Draft = &v1alpha1.RestartRecord{Sources: r.Status.CurrentRollout.Covers}
+		r.Status.CurrentRollout.Before = &v1alpha1.Health{Replicas: 1, Unready: []string{""}, Starting: starting}
+		if got := summary(trial.Migrate(nil, []*v1alpha1.KickRequest{r})); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
