@@ -1,9 +1,12 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -32,14 +35,15 @@ func checkRequests(ctx context.Context, c *checker) {
 		}
 		awaitsDeletion := requeststatus.StageOf(&request.Status) == requeststatus.AwaitingReplacement
 		awaitsResume := request.Status.Ready().Reason == v1alpha1.ReasonPaused
-		if !requeststatus.IsStalled(&request.Status) && !awaitsDeletion && !awaitsResume {
+		stalled := cmp.Or(meta.FindStatusCondition(request.Status.Conditions, v1alpha1.ConditionStalled), &metav1.Condition{})
+		if stalled.Status != metav1.ConditionTrue && !awaitsDeletion && !awaitsResume {
 			continue
 		}
 		needAttention++
 		if needAttention <= maxReportedWorkloads {
 			target := connection.TargetOf(request)
 			c.report(Warning, fmt.Sprintf("run kubectl kick explain %s -n %s", target.ID(), request.Namespace),
-				"%s, %s: %s", displayName(target), request.Status.Ready().Reason, request.Status.Ready().Message)
+				"%s, %s: %s", displayName(target), stalled.Reason, stalled.Message)
 		}
 	}
 	if needAttention > maxReportedWorkloads {

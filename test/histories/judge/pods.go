@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -17,20 +18,19 @@ type Completion struct {
 func (t *Trace) soundPods() (broken []string) {
 	for _, done := range t.Completions {
 		restart := t.lastPatch(done.Name, done.At)
-		healthy := map[string]bool{}
+		// The oldest Pods after a restart are in place of the Pods before it. Scaling has added the others.
+		places := map[string]int{}
 		down := map[string]int{}
-		for _, pod := range restart.Pods {
-			switch {
-			case pod.Ready && !pod.Broken:
-				healthy[pod.Identity] = true
-			case !pod.Terminating:
+		for _, pod := range running(restart.Pods) {
+			places[pod.Identity]++
+			if !pod.Ready || pod.Broken {
 				down[pod.Identity]++
 			}
 		}
-		for _, pod := range done.Pods {
+		for _, pod := range running(done.Pods) {
 			recovered := pod.WasReady && !done.OfTrial
-			isNew := span{restart.At, done.At.Add(-t.Lag)}.has(pod.ScheduledAt) && !pod.Terminating && !pod.Held
-			if !isNew || !pod.Broken || recovered || !healthy[pod.Identity] {
+			isNew := span{restart.At, done.At.Add(-t.Lag)}.has(pod.ScheduledAt) && !pod.Held
+			if places[pod.Identity]--; places[pod.Identity] < 0 || !isNew || !pod.Broken || recovered {
 				continue
 			}
 			if down[pod.Identity]--; down[pod.Identity] < 0 {
@@ -40,6 +40,10 @@ func (t *Trace) soundPods() (broken []string) {
 		}
 	}
 	return broken
+}
+
+func running(pods []Pod) []Pod {
+	return slices.DeleteFunc(slices.Clone(pods), func(pod Pod) bool { return pod.Terminating })
 }
 
 // lastPatch returns the last restart of a workload before some time, the zero value for none.
