@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -77,6 +78,20 @@ func TestAWorkloadThatAChangeCannotFixIsNotItsCanary(t *testing.T) {
 			s.writeBothKeys(db, "2")
 			s.expectPhase(v1alpha1.PhaseSucceeded)
 		})
+	}
+}
+
+func TestAWreckThatWasTheOnlyChoiceDoesNotStayTheCanary(t *testing.T) {
+	s, _ := withTwoSecrets(t, templateID{imageCrashes: true}, templateID{})
+	for round := range 8 { // The two workloads decide in a random order.
+		s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true })
+		s.writeBothKeys(db, fmt.Sprint("paused", round))
+		s.w.updateSpec(func(spec *workloadSpec) { spec.paused = false })
+		s.c.advance(time.Hour)
+		s.expectStalled(v1alpha1.ReasonCanaryFailed, "deployment/a")
+		s.writeBothKeys(db, fmt.Sprint("resumed", round))
+		s.c.advance(time.Hour)
+		s.expectPhase(v1alpha1.PhaseSucceeded)
 	}
 }
 

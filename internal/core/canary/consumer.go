@@ -81,13 +81,24 @@ func (p *Peers) peerOf(c candidate, source sourceref.Source, input Input) Peer {
 	case c.Rollout.Replicas == 0, !self && c.isReferenced():
 	case self && !c.Rollout.OnDelete:
 		peer.State = AboutToRestart // Its stored status is older than this decision.
-	case c.needsRestart(change) && !c.cannotRestartSoon(input.Now):
+	case c.needsRestart(change) && !c.cannotRestartSoon(input.Now), c.mayBeFreedBy(change):
 		peer.State = AboutToRestart
 	case !input.Available: // The workload being checked is down already, and may be what blocks this consumer.
 	case c.needsRestart(change) || !c.Rollout.Available:
 		peer.State = Blocked
 	}
 	return peer
+}
+
+// mayBeFreedBy reports whether the consumer waits for a failed canary, and has yet to decide on a change, which may be the correction.
+// Without a quiet period, a canary that cannot recover would otherwise go first each time.
+func (c *Consumer) mayBeFreedBy(change freshness.Changes) bool {
+	if !c.needsRestart(change) {
+		return false
+	}
+	status := &c.Request.Status
+	undecided := len(change.Without(freshness.Coverage{Changes: requeststatus.Changes(status.Causes)})) > 0
+	return status.Ready().Reason == v1alpha1.ReasonCanaryFailed && status.CausesOmitted == 0 && undecided
 }
 
 // isReferenced reports whether the consumer is a Deployment behind an Argo Rollout's workloadRef. KICK never restarts such a Deployment.
