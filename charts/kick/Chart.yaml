@@ -59,6 +59,7 @@ annotations:
         name: web
       spec:
         discovery:
+          granularity: Key
           workloadSelector:
             matchLabels:
               app: web

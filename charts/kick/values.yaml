@@ -170,8 +170,8 @@ webhook:
   # Rancher's, and an Argo Rollout's spec.restartAt on managed workloads, according to spec.guard of the policy.
   guard:
     # What happens to direct restarts, such as kubectl rollout restart, while no replica of KICK responds. Ignore
-    # allows them. Fail refuses them, even for workloads that no policy selects. Rollbacks to an earlier
-    # restartedAt value are always allowed.
+    # allows them. Fail refuses them, even for workloads that no policy selects. Fail also refuses a rollback that
+    # adds the restartedAt annotation, brings a later value, or involves a time that is not in UTC.
     failurePolicy: Ignore
     # Namespaces that the restart webhook skips, in addition to kube-system, kube-node-lease and KICK's own. List
     # those of KICK's dependencies, so that you can restart them while KICK is down.

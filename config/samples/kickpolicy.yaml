@@ -13,6 +13,8 @@ spec:
     workloadSelector:
       matchLabels:
         app: web
+    # Only the keys that a workload reads count. With the default, Source, every key does.
+    granularity: Key
     # Optional. Without it every Secret and ConfigMap that a selected workload consumes counts.
     dependencySelector:
       matchLabels:

@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// teamsPosts holds the time of the latest post in the format Teams for each digest of a URL. The rate limit of Teams belongs to the
-// workflow that the URL names, so notifications with different headers share the limit too.
+// teamsPosts holds the time of the latest post in the format Teams for each digest of a URL. Teams counts posts for each connection.
+// KICK cannot see which workflows share one, but notifications with the same URL do, whatever their headers.
 type teamsPosts struct {
 	mu    sync.Mutex
 	byURL map[[sha256.Size]byte]time.Time

@@ -2,4 +2,4 @@ apiVersion: kick.dev/v1alpha1
 kind: KickPolicy
 metadata: {name: all, namespace: shop}
 spec:
-  discovery: {workloadSelector: {}}
+  discovery: {workloadSelector: {}, granularity: Key}

@@ -16,7 +16,8 @@ const intro = `This page explains the REASON column of ~kubectl get kickrequests
 the restart, and ~kubectl kick explain~ shows them all.
 
 - **Stalled** is the value of the request's ~Stalled~ condition. *Yes* means that you have to fix a problem. *No* means that the wait ends
-  automatically, or with a normal step such as resuming a policy.
+  automatically, or with a normal step such as resuming a policy. For ~OutOfSync~, the time that the restart has already waited for other
+  reasons counts too.
 - **Override** means running [~kubectl kick restart --override~](manual-restarts.md), which needs its own RBAC permission.
 - A **source** is a Secret or ConfigMap that the workload uses. A Pod is **stale** if it may still have the old content of a source.
 - Names such as ~restart.quietPeriod~ are fields in the ~spec~ of a [policy](api.md#kickpolicy).`

@@ -221,6 +221,7 @@ func previewWorkloads(
 			FirstRead: explanation.OnlyFirstReadChanges, Decision: explanation.Decision,
 			OtherPolicies: slices.DeleteFunc(policyNames, func(other string) bool { return other == name }),
 			Warning:       claimWarnings[w.Key],
+			SparedByKey:   !forecast.Policy.ByKey && preview.ReadsOnlySomeKeys(w.References(), explanation.Sources),
 			Advice: slices.Concat(explanation.Warnings, preview.GeneratedSourceWarnings(explanation.Sources),
 				preview.ReloadSidecarWarnings(w, explanation.Sources),
 				preview.ExternalRestartWarnings(w, before, after, cluster.Now())),

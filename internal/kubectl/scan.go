@@ -34,7 +34,8 @@ func newScan(p *plugin) *cobra.Command {
 			"With --old-value-file, it reads their values too, and lists every place that has the value in the file: under any name\n" +
 			"and key, inside a URI or a file, encoded, or written out in a Pod spec. The values stay on your machine.\n\n" +
 			"Add --state before you change the value. The file tells kubectl kick wait where the value was, so keep it across a retry.\n" +
-			"The scan then exits with 1 if it finds the value nowhere, or if something that KICK will not fix would block the wait.\n\n" +
+			"The scan then exits with 1 if it finds the value nowhere, or cannot rule it out for some Pod. It lists the readers that\n" +
+			"KICK will not restart, such as Jobs, and still exits with 0: you replace those after the change.\n\n" +
 			scan.NotCheckedHelp,
 		Example: "  kubectl kick scan -A\n  kubectl kick scan -n shop -l team=payments -o wide --exit-code\n" +
 			"  kubectl kick scan secret/db -A\n  kubectl kick scan -A --old-value-file leaked.txt\n" +

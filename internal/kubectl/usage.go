@@ -74,10 +74,28 @@ Examples:
 {{.Example}}
 {{end}}
 Flags:
-{{.LocalNonPersistentFlags.FlagUsages}}
+{{flagUsages .LocalNonPersistentFlags}}
 {{if .HasAvailableSubCommands}}Use "{{.CommandPath}} COMMAND --help" for more about a command.
 {{end}}Use "kubectl kick options" for the flags that all commands take, such as -n and --context.
 `
+
+func init() { cobra.AddTemplateFunc("flagUsages", flagUsages) }
+
+// plainSwitch hides the method IsBoolFlag of a value, for which pflag would print [=true|false].
+type plainSwitch struct{ pflag.Value }
+
+// flagUsages prints switches as users type them.
+func flagUsages(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.VisitAll(func(flag *pflag.Flag) {
+		copied := *flag
+		if flag.Value.Type() == "bool" {
+			copied.Value = plainSwitch{flag.Value}
+		}
+		shown.AddFlag(&copied)
+	})
+	return shown.FlagUsages()
+}
 
 func newOptions(p *plugin) *cobra.Command {
 	return &cobra.Command{
@@ -85,7 +103,7 @@ func newOptions(p *plugin) *cobra.Command {
 		Short: "List the flags that all commands take",
 		Args:  cobra.NoArgs,
 		Run: func(cmd *cobra.Command, _ []string) {
-			text.NewWriter(p.Out).Lines("All commands take these flags:\n\n" + strings.TrimRight(cmd.InheritedFlags().FlagUsages(), "\n"))
+			text.NewWriter(p.Out).Lines("All commands take these flags:\n\n" + strings.TrimRight(flagUsages(cmd.InheritedFlags()), "\n"))
 		},
 	}
 }

@@ -115,3 +115,11 @@ func TestVWithoutALevelShowsTheVersion(t *testing.T) {
 		t.Errorf("exit code %d, output %q", code, out)
 	}
 }
+
+func TestHelpShowsSwitchesAsUsersTypeThem(t *testing.T) {
+	for line, want := range map[string]string{"wait --help": "--strict  ", "options": "--insecure-skip-tls-verify  ", "restart --help": "docs/gate.md"} {
+		if _, out, _ := runCommandLine(t, line); !strings.Contains(out, want) || strings.Contains(out, "|false") || strings.Contains(out, "default false") {
+			t.Errorf("%s prints:\n%s", line, out)
+		}
+	}
+}

@@ -9,7 +9,7 @@ import (
 )
 
 // containerLimitVariable has the memory limit of the container in bytes. The chart sets it with the downward API, so it also follows a
-// limit that Kustomize, a LimitRange or an autoscaler has set.
+// limit that Kustomize, a LimitRange or an autoscaler has set before the container started. An in-place resize does not change it.
 const containerLimitVariable = "CONTAINER_MEMORY_LIMIT"
 
 // executableBytes is the resident part of the manager's executable. The container's usage includes it, and the runtime's limit does not.

@@ -4,11 +4,13 @@ package integration
 
 import (
 	"fmt"
+	"path/filepath"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -52,6 +54,44 @@ var _ = Describe("The first policy", func() {
 		})
 		waitForPolicyCondition(ctx, p, v1alpha1.ConditionSelectorsMatch, v1alpha1.ReasonNothingSelected, "dependencySelector: teir=db selects none")
 	}, NodeTimeout(pollTimeout*2))
+
+	It("spares a workload the keys that it does not read, as preview says", func(ctx SpecContext) {
+		reader := newReader(ctx)
+		namespace := reader.Namespace
+		source := secret(namespace, "db", "1")
+		proxy := deployment(namespace, "proxy", envOfSecretKey("db"))
+		web := deployment(namespace, "web", envFromSecret("db"))
+		create(ctx, source, proxy, web, deployment(namespace, "static"))
+		waitForRollouts(ctx, proxy, web)
+		Expect(pluginOutput(ctx, "preview", "-f", manifest(selectAllPolicy(namespace)))).To(
+			And(ContainSubstring("that they do not read: deployment/proxy\n"), MatchRegexp(`deployment/static +No sources`)))
+		recommended := filepath.Join(reader.Folder, "docs", "examples", "policy.yaml")
+		Expect(pluginOutput(ctx, "preview", "-f", recommended)).NotTo(ContainSubstring("granularity"))
+
+		kubectl(ctx, "apply", "-f", recommended)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, proxy, web)
+		nextSecond()
+		change(ctx, source, func(s *corev1.Secret) { s.Data["settings"] = []byte("2") })
+		pluginOutput(ctx, "wait", "deployment/web", "deployment/proxy", "-n", namespace)
+		expectRestarts(ctx, 1, web)
+		expectRestarts(ctx, 0, proxy)
+	}, NodeTimeout(pollTimeout))
+
+	It("ends the doubt of scan about sources without data", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		web := deployment(namespace, "web", configMapVolume("empty", ""), envFromSecret("empty"))
+		create(ctx, &corev1.ConfigMap{ObjectMeta: metadata(namespace, "empty")}, &corev1.Secret{ObjectMeta: metadata(namespace, "empty")})
+		nextSecond()
+		create(ctx, web)
+		waitForRollouts(ctx, web)
+		scan := []string{"scan", "-n", namespace, "--exit-code"}
+		Expect(startPlugin(ctx, scan...).exits(ctx, 1)).To(ContainSubstring("so does a policy"))
+		create(ctx, selectAllPolicy(namespace))
+		Eventually(func(g Gomega) {
+			out, _, err := kick(ctx, scan...)
+			g.Expect(err).NotTo(HaveOccurred(), out)
+		}).WithContext(ctx).Should(Succeed())
+	}, NodeTimeout(pollTimeout))
 
 	It("is taken as people type it, with and without the webhook", onEveryVersion, func(ctx SpecContext) {
 		p := selectAllPolicy(newNamespace(ctx))

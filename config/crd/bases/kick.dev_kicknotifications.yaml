@@ -40,7 +40,8 @@ spec:
       openAPIV3Schema:
         description: |-
           KickNotification sends a message to a webhook URL, such as a Slack channel's, when a restart in its namespace waits too long, succeeds
-          or fails. Delivery is at least once. A repeated message has the same id, so that the receiver can drop duplicates.
+          or fails. KICK retries a failed delivery, and in rare cases, such as a crash, repeats or loses a message. A repeated message has the same
+          id, so that the receiver can drop duplicates.
         properties:
           apiVersion:
             description: |-

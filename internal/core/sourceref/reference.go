@@ -200,3 +200,10 @@ func distinct(keys []string) []string {
 
 // isTrue reads an optional flag of the API.
 func isTrue(flag *bool) bool { return flag != nil && *flag }
+
+// OnlyKeys narrows the reference to those of some keys that it reads.
+func (r Reference) OnlyKeys(keys []string) Reference {
+	r.Keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !r.Reads(key) })
+	r.AllKeys = false
+	return r
+}

@@ -12,9 +12,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// UnreadHint ends a sentence about a write that the ledger lacks.
-const UnreadHint = " (if this takes more than a minute, run kubectl kick doctor)"
-
 // records approximates the records that KICK holds of the sources of one workload.
 type records struct {
 	*Inspector

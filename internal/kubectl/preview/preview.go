@@ -74,6 +74,8 @@ type Workload struct {
 	Warning string `json:"warning,omitempty"`
 	// Advice is about its annotations and its sources.
 	Advice []string `json:"advice,omitempty"`
+	// SparedByKey is true if granularity: Key would spare it the restarts for keys that it does not read.
+	SparedByKey bool `json:"-"`
 }
 
 // GeneratedSourceWarnings warns of the sources that cause restarts although an owner of the workload generates them.
@@ -186,11 +188,12 @@ func (r Report) writeWorkloads(w *text.Writer) {
 		w.Table(func(row func(cells ...string)) {
 			row("  WORKLOAD", "PODS", "NEXT STEP", "OTHER POLICIES", "SOURCES THAT COUNT")
 			for _, workload := range r.Workloads {
-				row("  "+workload.Name, string(workload.Result.Outcome), nextAction(workload.Decision), orNone(workload.OtherPolicies),
+				row("  "+workload.Name, workload.podsColumn(), nextAction(workload.Decision), orNone(workload.OtherPolicies),
 					formatSources(workload.Sources))
 			}
 		})
 		r.writeExcludedKinds(w)
+		r.writeSparedByKey(w)
 	}
 	for _, workload := range r.Workloads {
 		if workload.Warning != "" {
@@ -249,6 +252,14 @@ func (r Report) writeRestarts(w *text.Writer) {
 			strings.Join(firstRead, ", "))
 		w.Line("That write may have changed only a label. If you know that the Pods are up to date, set spec.adoption: Trust.")
 	}
+}
+
+func (w *Workload) podsColumn() string {
+	hasSource := slices.ContainsFunc(w.Sources, func(s explain.Source) bool { return !s.OfServiceAccount })
+	if w.Result.Outcome == explain.Undecided && !hasSource {
+		return "No sources"
+	}
+	return string(w.Result.Outcome)
 }
 
 // needsRestart reports whether the Pods are stale and no running rollout will refresh them.

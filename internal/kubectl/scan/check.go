@@ -25,7 +25,8 @@ type checker struct {
 	followed  map[source.Key]bool
 	histories map[source.Key]*sourceHistory
 	// requested holds the changes that the requests of each namespace name.
-	requested map[string]freshness.Changes
+	requested     map[string]freshness.Changes
+	manualReaders []string
 }
 
 func (i *inventory) check() *Report {
@@ -79,6 +80,9 @@ func (i *inventory) check() *Report {
 		report.Sources = append(report.Sources, h.Source)
 	}
 	report.sort()
+	if i.ledgerForbidden && i.query.OldValue == nil && !report.Verified() {
+		report.Notes = append(report.Notes, "For exact change times, you need permission to list kickledgers in namespace "+i.KickNamespace)
+	}
 	report.Next = report.nextStep()
 	return report
 }
@@ -145,6 +149,7 @@ func (c *checker) checkOwner(o *owner) {
 			u.review = &reviewed
 			u.trusted = u.changeResult.Proof == freshness.ByTrust
 		}
+		c.noteReader(&u)
 		consumer := u.consumer()
 		if consumer.State.Stale() {
 			consumer.OnlyWritten = u.onlyWritten()

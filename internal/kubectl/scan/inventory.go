@@ -112,9 +112,6 @@ type readTask struct {
 // read lists the Pods last. A workload whose rollout is complete then has none of its former Pods in the list, except terminating ones.
 func (i *inventory) read(ctx context.Context) error {
 	i.sources = map[v1alpha1.SourceKind]metadataByName{}
-	if i.ledgerForbidden {
-		i.notes = append(i.notes, "For exact change times, you need permission to list kickledgers in namespace "+i.KickNamespace)
-	}
 	tasks := []readTask{
 		{i.readWorkloads, "Workloads: you do not have permission to list Deployments, StatefulSets and DaemonSets", &i.forbiddenReads},
 		{i.readReplicaSets, "The owners of Pods: you do not have permission to list ReplicaSets", &i.forbiddenReads},

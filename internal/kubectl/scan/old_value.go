@@ -28,6 +28,8 @@ type Place struct {
 	Part   string `json:"part"`
 	// Consumers use that key of a Secret or ConfigMap, or will at their next start.
 	Consumers []string `json:"consumers,omitempty"`
+	// Unused is true for a Secret that nothing refers to. An operator may manage the credential itself through such a Secret.
+	Unused bool `json:"-"`
 }
 
 // Message says where the value is, and who uses it.
@@ -159,9 +161,19 @@ func (i *inventory) addPlace(key source.Key, name string) {
 			place.Consumers = append(place.Consumers, user.name)
 		}
 	}
+	place.Unused = key.Kind == v1alpha1.Secret && len(place.Consumers) == 0 && !i.anyOwnerUses(key)
 	slices.Sort(place.Consumers)
 	place.Consumers = slices.Compact(place.Consumers)
 	i.search.places = append(i.search.places, place)
+}
+
+func (i *inventory) anyOwnerUses(key source.Key) bool {
+	for _, o := range i.owners {
+		if o.namespace == key.Namespace && o.refersTo(key.Source) {
+			return true
+		}
+	}
+	return false
 }
 
 // unrelated reports whether the user has ruled out the earlier contents of a source, and no search has found the old value there.
@@ -173,6 +185,7 @@ func (i *inventory) unrelated(key source.Key) bool {
 // reportSearch adds the results of the search, and the sources that they concern.
 func (c *checker) reportSearch(report *Report) {
 	report.searched = true
+	report.manualReaders = slices.Compact(slices.Sorted(slices.Values(c.manualReaders)))
 	report.OldValue = c.search.places
 	concerned := slices.Clone(c.query.FormerPlaces)
 	for key, found := range c.contents {

@@ -101,15 +101,28 @@ func (i *inventory) restartWithoutKick(u *sourceUse, pods []Pod) Restart {
 			Remedy: "check the node and the finalizers of pod/" + pods[0].Name}
 	case allTerminating:
 		return Restart{Automatic: true, Summary: "the termination of its old Pods"}
-	case pods[0].State == Deleted && o.rollsAwayFrom(u.reference):
+	case pods[0].State == Deleted && o.hasDropped(u.reference) && o.rolloutRuns():
 		return Restart{Automatic: true, Summary: "its rollout", Remedy: "kubectl rollout status " + target}
-	case u.history.Missing:
-		return Restart{Summary: "the " + string(u.reference.Kind) + " is missing",
-			Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.DisplayName(), o)}
 	case o.workload == nil:
 		return o.otherRestart()
+	case pods[0].State == Deleted && o.hasDropped(u.reference):
+		return Restart{Summary: "its Pods are of an earlier template", Remedy: "finish the rollout of " + o.String()}
+	case u.history.Missing:
+		return Restart{Summary: "the " + string(u.reference.Kind) + " is missing",
+			Remedy: fmt.Sprintf("create %s with the values that are valid now, or remove it from %s", u.reference.DisplayName(), o)}
 	case pods[0].State == Deleted:
-		return Restart{Summary: "a key that it needs is missing", Remedy: fmt.Sprintf("restore the key, or remove it from %s", o)}
+		return Restart{Summary: "a key that it needs is missing",
+			Remedy: fmt.Sprintf("add the key with the value that is valid now, or remove it from %s", o)}
+	default:
+		return i.outsidePolicies(u)
+	}
+}
+
+// outsidePolicies is restartWithoutKick for a workload whose source exists.
+func (i *inventory) outsidePolicies(u *sourceUse) Restart {
+	o := u.owner
+	target := fmt.Sprintf("%s -n %s", o, o.namespace)
+	switch {
 	case o.templateUser != "":
 		return Restart{Summary: "a restart would start a release of " + o.templateUser, Remedy: "delete the Pods of " + o.String()}
 	case o.workload.RolloutState().OnDelete:
@@ -123,11 +136,11 @@ func (i *inventory) restartWithoutKick(u *sourceUse, pods []Pod) Restart {
 	case !o.effective.Managed() || i.kickAbsent():
 		return o.leftToUser("KICK does not manage it", o.directRestart())
 	case o.effective.KindForbidden(u.reference.Kind) && o.effective.IncludesSourceKind(u.reference.Kind):
-		return o.leftToUser("KICK does not follow Secrets", "kubectl kick restart "+target)
+		return o.leftToUser("KICK does not follow Secrets", i.howToReplace(o))
 	case u.history.metadata.Labels[policy.IgnoreLabel] == "true":
-		return o.leftToUser("the "+string(u.reference.Kind)+" has the label "+policy.IgnoreLabel, "kubectl kick restart "+target)
+		return o.leftToUser("the "+string(u.reference.Kind)+" has the label "+policy.IgnoreLabel, i.howToReplace(o))
 	case u.review == nil:
-		return o.leftToUser("its policies do not cover this "+string(u.reference.Kind), "kubectl kick restart "+target)
+		return o.leftToUser("its policies do not cover this "+string(u.reference.Kind), i.howToReplace(o))
 	default:
 		return Restart{}
 	}
@@ -148,10 +161,9 @@ func (o *owner) rolloutRuns() bool {
 	return !stands
 }
 
-// rollsAwayFrom reports whether a running rollout is replacing the Pods by ones that read less of a source, or do not use it.
-func (o *owner) rollsAwayFrom(ofPods sourceref.Reference) bool {
-	dropped := !o.refersTo(ofPods.Source) || ofPods.ReadsMoreThan(sourceref.Find(o.references, ofPods.Source))
-	return dropped && o.rolloutRuns()
+// hasDropped reports whether the template reads less of a source than the Pods do, or does not use it.
+func (o *owner) hasDropped(ofPods sourceref.Reference) bool {
+	return !o.refersTo(ofPods.Source) || ofPods.ReadsMoreThan(sourceref.Find(o.references, ofPods.Source))
 }
 
 // howToReplace is the result of Report.HowToReplace.
@@ -165,7 +177,7 @@ func (i *inventory) howToReplace(o *owner) string {
 	case !o.effective.Managed(), o.effective.DryRun(), i.kickAbsent(), kickIsDown:
 		return o.directRestart()
 	default:
-		return fmt.Sprintf("kubectl kick restart %s -n %s", o, o.namespace)
+		return o.afterResuming(fmt.Sprintf("kubectl kick restart %s -n %s", o, o.namespace))
 	}
 }
 
@@ -212,13 +224,24 @@ func (c *checker) restartByKick(u *sourceUse, started bool) Restart {
 	}
 }
 
-// directRestart is the command that restarts a workload without KICK.
+// directRestart says how to replace the Pods of a workload without KICK.
 func (o *owner) directRestart() string {
 	name := o.String()
 	if !workload.BuiltIn(o.workload.Key.Kind) {
 		name = o.Name
 	}
-	return workload.RestartCommand(o.workload.Key.Kind) + " " + name + " -n " + o.namespace
+	if o.workload.RolloutState().Partitioned { // No restart replaces the Pods below the partition.
+		return "delete the Pods of " + name
+	}
+	return o.afterResuming(workload.RestartCommand(o.workload.Key.Kind) + " " + name + " -n " + o.namespace)
+}
+
+// afterResuming puts what a paused Deployment needs in front of a command that restarts it.
+func (o *owner) afterResuming(command string) string {
+	if !o.workload.RolloutState().Paused {
+		return command
+	}
+	return fmt.Sprintf("kubectl rollout resume %s -n %s && %s", o, o.namespace, command)
 }
 
 // otherRestart is for the owners that KICK cannot restart. A name enters a command only if it is harmless in a shell.
@@ -239,49 +262,4 @@ func (o *owner) otherRestart() Restart {
 		return Restart{Summary: "KICK does not restart this kind of workload",
 			Remedy: "restart " + o.String() + " through its own controller, or delete its Pods"}
 	}
-}
-
-// nextStep prefers a step that the user has to take to waiting for KICK.
-func (r *Report) nextStep() (step string) {
-	if len(r.OldValue) > 0 {
-		return "before you replace the old value, run this scan with --state FILE, and afterwards kubectl kick wait with the same file"
-	}
-	for _, source := range r.Sources {
-		for _, consumer := range source.Consumers {
-			if restart := consumer.Restart; restart.Freeze != "" {
-				return "wait, because " + restart.Freeze + "; " + restart.EmergencyAdvice
-			}
-		}
-	}
-	for _, source := range r.Sources {
-		for _, consumer := range source.Consumers {
-			switch restart := consumer.Restart; {
-			case restart.Automatic:
-				step = cmp.Or(step, "kubectl kick wait "+source.Entry()+" -n "+source.Namespace)
-			case restart.Remedy != "":
-				return restart.Remedy
-			}
-		}
-	}
-	switch {
-	case step != "":
-		return step
-	case len(r.ForbiddenReads) > 0:
-		return "run this command again as a user who has the missing permissions"
-	case len(r.Warnings) > 0:
-		return "fix the annotations that the warnings name"
-	case len(r.NotUnpacked) > 0:
-		return "check what was too large to unpack, and name it with --unrelated if it does not have the old value"
-	case !r.Verified():
-		return r.explainCommand()
-	case !r.In.All():
-		return "check all namespaces with kubectl kick scan -A"
-	default:
-		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME --expect KEY=FILE"
-	}
-}
-
-// explainCommand shows the details of the first source.
-func (r *Report) explainCommand() string {
-	return "kubectl kick explain " + r.Sources[0].Entry() + " -n " + r.Sources[0].Namespace
 }

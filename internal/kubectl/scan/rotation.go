@@ -20,7 +20,7 @@ func (h *sourceHistory) checkRotation(rotation sourcerecord.Rotation) {
 		return
 	}
 	r := &h.Facts.Rotation
-	onlyMetadataWritten := h.record != nil && h.outdated && !h.written.After(h.record.LastWrite)
+	onlyMetadataWritten := h.record != nil && h.last.Outdated && !h.written.After(h.record.LastWrite)
 	switch {
 	case h.UnreadReason != "":
 		r.Compared = true
@@ -109,11 +109,4 @@ func CrashingSuffix(pods []string) string {
 	default:
 		return "; the Pods " + textutil.JoinShort(pods) + " are crashing"
 	}
-}
-
-// onlyKeys narrows a reference to some keys. It reports false if the reference reads none of them.
-func onlyKeys(reference sourceref.Reference, keys []string) (sourceref.Reference, bool) {
-	reference.Keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !reference.Reads(key) })
-	reference.AllKeys = false
-	return reference, len(reference.Keys) > 0
 }

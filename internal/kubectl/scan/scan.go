@@ -93,6 +93,8 @@ type Report struct {
 	withoutKick bool
 	// searched is true if the query has an old value.
 	searched bool
+	// manualReaders describes the readers of the old value that KICK will not restart.
+	manualReaders []string
 	// listedPods are the Pods of a search, and replacements the results of HowToReplace.
 	listedPods   []revocation.ListedPod
 	replacements map[types.NamespacedName]string
@@ -216,6 +218,7 @@ func (r *Report) add(part *Report, namespace string) {
 	r.Sources = append(r.Sources, part.Sources...)
 	r.OldValue = append(r.OldValue, part.OldValue...)
 	r.NotUnpacked = append(r.NotUnpacked, part.NotUnpacked...)
+	r.manualReaders = append(r.manualReaders, part.manualReaders...)
 	r.listedPods = append(r.listedPods, part.listedPods...)
 	maps.Copy(r.replacements, part.replacements)
 	r.Warnings = append(r.Warnings, part.Warnings...)

@@ -46,7 +46,7 @@ func (h *sourceHistory) completeFacts() {
 	h.Facts.MayBeCached = h.Facts.MayBeCached || h.immutableRecreated
 	h.Facts.Record = revocation.Record{
 		Current: h.recorded(), Unread: h.UnreadReason != "", SawLastChange: h.sawLastChange(), ChangedAt: h.ChangedAt,
-		LostKey: h.outdated && h.record != nil && source.MayHaveLostKey(h.metadata, h.record.Keys),
+		LostKey: h.last.Outdated && h.record != nil && source.MayHaveLostKey(h.metadata, h.record.Keys),
 	}
 	timestamps := revocation.Timestamps{
 		Present: !h.written.IsZero() && source.HasWriteTimestamp(h.metadata), MergingWriter: source.WriterWithOldTimestamp(h.metadata),

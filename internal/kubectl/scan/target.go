@@ -75,7 +75,7 @@ func (o *owner) blockingPod(results []Pod) string {
 func (u *sourceUse) changedAt() time.Time {
 	reference := u.reference
 	if len(u.keys) > 0 {
-		reference, _ = onlyKeys(reference, u.keys)
+		reference = reference.OnlyKeys(u.keys)
 	} else if u.changeResult != nil {
 		return u.changeResult.ChangedAt
 	}

@@ -4,6 +4,7 @@ package statefile
 
 import (
 	"bytes"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kick-dev/kick/internal/core/revocation"
 )
@@ -20,6 +22,18 @@ const (
 	kind    = "KickRotationState"
 	version = 1
 )
+
+// LostAdvice has the lines that say how to finish a rotation without its state file.
+var LostAdvice = []string{
+	"if you have stored the new value and lost the state file, keep the old value in its file, and run this for each namespace, " +
+		"without --state: kubectl kick wait secret/NAME -n NAMESPACE --expect KEY=NEW_FILE --old-value-file OLD_FILE",
+	"that wait cannot tell whether OLD_FILE is right, or where the value was: it may miss Pods that read it from a key or Secret that " +
+		"was removed since, and --unrelated must not match a source that had it",
+}
+
+func withLostAdvice(err error) error {
+	return fmt.Errorf("%w\n  %s", err, strings.Join(LostAdvice, "\n  "))
+}
 
 type header struct {
 	Kind    string `json:"kind"`
@@ -44,8 +58,8 @@ type File struct {
 func Load(path string) (*File, error) {
 	switch info, err := os.Stat(path); {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("--state %s: %w: create it with kubectl kick scan --state before you change the value, and keep it "+
-			"across a retry", path, fs.ErrNotExist)
+		return nil, withLostAdvice(fmt.Errorf("--state %s: %w: if you have not changed the value yet, create the file with "+
+			"kubectl kick scan --state", path, fs.ErrNotExist))
 	case err == nil && !info.Mode().IsRegular():
 		return nil, fmt.Errorf("--state %s is not a regular file: write the path of a file, such as rotation.json", path)
 	}
@@ -63,8 +77,8 @@ func Load(path string) (*File, error) {
 	decoder.DisallowUnknownFields()
 	decoded := ours && f.Version == version && decoder.Decode(f) == nil
 	if !decoded || !f.Intact() || !f.Scope.intact() || slices.Contains(f.Unrelated, revocation.Pattern{}) {
-		return nil, fmt.Errorf("--state %s is damaged, or is not a state file: restore the file that kubectl kick scan wrote, "+
-			"or begin a new rotation with a path that does not exist yet", path)
+		return nil, withLostAdvice(fmt.Errorf("--state %s is damaged, or is not a state file: restore the file that kubectl kick scan "+
+			"wrote, or, if you have not changed the value yet, scan with a path that does not exist", path))
 	}
 	return f, nil
 }
@@ -89,7 +103,9 @@ func replace(path string, content []byte) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
-	temporary, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+	// The umask decides who may read the file, because the next CI job may run as another user. os.CreateTemp would allow only the owner.
+	name := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+rand.Text())
+	temporary, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
 		return err
 	}

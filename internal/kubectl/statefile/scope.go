@@ -71,7 +71,7 @@ func uidOf(ctx context.Context, cluster *connection.Cluster, name string) (types
 // Namespaces returns the namespaces of the file, and fails if they are not those of this cluster. A deleted namespace has no Pods, so it
 // is left out as long as another one identifies the cluster.
 func (f *File) Namespaces(ctx context.Context, cluster *connection.Cluster) (connection.Namespaces, error) {
-	const advice = "check your kubectl context, or use another file; if the value has changed already, wait without --state"
+	const advice = "check your kubectl context, or use another file"
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(f.Scope.UIDs)) {
 		switch uid, err := uidOf(ctx, cluster, name); {
@@ -83,7 +83,7 @@ func (f *File) Namespaces(ctx context.Context, cluster *connection.Cluster) (con
 		case err != nil:
 		case uid != f.Scope.UIDs[name]:
 			return connection.Namespaces{},
-				fmt.Errorf("--state %s is from another cluster, or namespace %s was created again: %s", f.path, name, advice)
+				withLostAdvice(fmt.Errorf("--state %s is from another cluster, or namespace %s was created again: %s", f.path, name, advice))
 		default:
 			names = append(names, name)
 		}
@@ -110,4 +110,13 @@ func (f *File) CheckSame(chosen, current connection.Namespaces) error {
 	}
 	return fmt.Errorf("--state %s is for %s, and not for %s: write %s, or begin a new rotation with another file",
 		f.path, current, chosen, current.Flags())
+}
+
+// Includes reports whether the search covers all the namespaces that the user has chosen.
+func (s Scope) Includes(ctx context.Context, cluster *connection.Cluster, chosen connection.Namespaces) (bool, error) {
+	if s.All || chosen.All() {
+		return s.All, nil
+	}
+	names, err := cluster.Resolve(ctx, chosen)
+	return sets.KeySet(s.UIDs).HasAll(names...), err
 }

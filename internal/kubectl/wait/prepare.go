@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/revocation"
@@ -28,6 +29,9 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	if err := w.resume(ctx, state); err != nil {
 		return nil, err
 	}
+	if state.Found {
+		s.PrintErrLine("This scan continues the rotation that began at %s. For a new rotation, use a new --state.", text.UTC(state.BeganAt))
+	}
 	r, err := w.checkAfterRead(ctx)
 	if err != nil {
 		return nil, err
@@ -39,11 +43,9 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	r.search.Next = ""
 	switch {
 	case len(obstacles) == 0:
-		r.search.Next = "store the new value wherever the old one is, and run kubectl kick wait with --state " + options.StateFile
+		r.search.Next = r.stepAfterScan(options.StateFile)
 		if !r.Findings.Has(revocation.OldValueFound) {
-			r.search.Next = "run kubectl kick wait with --state " + options.StateFile
-			s.PrintErrLine("Warning: the old value was not found, so this counts as a retry of the rotation that began at %s. "+
-				"For a new rotation, use a new --state.", text.UTC(w.memory.BeganAt))
+			s.PrintErrLine("Warning: the old value was not found, so this counts as a retry.")
 		}
 		return r.search, nil
 	case obstacles.Has(revocation.NotReadable, revocation.OtherOldValue):
@@ -53,12 +55,29 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 		if wasFinished {
 			reasons = append(reasons, options.StateFile+" is of a finished rotation: only if the files are still those of that rotation, "+
 				"go on with kubectl kick wait")
+		} else {
+			reasons = append(reasons, statefile.LostAdvice...)
 		}
 		return r.search, listError("the value of --old-value-file was not found in "+r.search.In.Any(), reasons)
 	default:
 		w.sleepUntilRestartsCount(ctx, obstacles)
 		return r.search, listError("the wait would not succeed: fix the following, and run this command again", r.sentences(obstacles))
 	}
+}
+
+// stepAfterScan says how a rotation goes on.
+func (r *round) stepAfterScan(stateFile string) (step string) {
+	if r.Findings.Has(revocation.OldValueFound) {
+		step = "store the new value wherever the old one is, "
+		if slices.ContainsFunc(r.search.OldValue, isUnused) {
+			step += "except in a Secret through which an operator keeps the old one valid, "
+		}
+		if r.search.HasManualReaders() {
+			step += "replace the Pods that KICK will not restart, "
+		}
+		step += "and "
+	}
+	return step + "run kubectl kick wait with --state " + stateFile
 }
 
 // checkAfterRead gives KICK some time to read the last writes, so that a new label causes no doubt.
@@ -76,7 +95,7 @@ func (w *sourceWait) checkAfterRead(ctx context.Context) (*round, error) {
 }
 
 var shapeHints = map[credential.Shape]string{
-	credential.Plain:      "check the namespaces, and that the file has the value that is in use now",
+	credential.Plain:      "check the namespaces, and that the file has the value that you are going to revoke",
 	credential.Base64:     "the file looks like base64, as kubectl get prints it: decode it with base64 -d",
 	credential.Quoted:     "the file looks like a quoted string: save the value without the quotes, for example with jq -r",
 	credential.Assignment: "the file looks like key=value: save only the value",

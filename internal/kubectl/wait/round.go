@@ -25,6 +25,8 @@ type round struct {
 	search, copies *scan.Report
 	withState      bool
 	duration       time.Duration
+	// podsAreDone is true if this round and the one before it have found nothing but unused Secrets with the old value.
+	podsAreDone bool
 }
 
 // subjectOf names what a wait is for.
@@ -70,7 +72,8 @@ func (r *round) progress() []string {
 			r.goal.Source.DisplayName(), r.Pods.Affected, textutil.Plural(r.Pods.Checked, "Pod", "Pods")))
 	}
 	awaited := r.sentences(slices.Concat(manual, automatic, r.Findings.With(revocation.WaitsForRead)))
-	return slices.Concat(lines, scan.TruncateList(slices.Concat(r.placeLines(), r.unchangedLines(), awaited)), distinct(overrideHints))
+	return slices.Concat(lines, scan.TruncateList(slices.Concat(r.placeLines(), r.unchangedLines(), awaited)),
+		r.unrelatedCopyHint(), distinct(overrideHints))
 }
 
 // withoutRepeatedReaders returns the findings that the wait is for, with one for each owner that still runs a reader of the old value.
@@ -83,7 +86,7 @@ func (r *round) withoutRepeatedReaders() revocation.Findings {
 	for _, f := range r.Findings {
 		found[ownerFinding{f.Kind, f.Source.Namespace, f.Owner}] = true
 	}
-	restartIsEarly := r.Findings.Has(revocation.OldValueFound)
+	restartIsEarly := r.anyPlaceInUse()
 	return slices.DeleteFunc(r.Findings.With(revocation.Waits), func(f revocation.Finding) bool {
 		also := func(kind revocation.Kind) bool { return found[ownerFinding{kind, f.Source.Namespace, f.Owner}] }
 		switch f.Kind {
@@ -178,12 +181,15 @@ func (r *round) copyLines() (lines []string) {
 func (r *round) podsLine() string {
 	in := r.copies.In.Any()
 	checked := " (" + textutil.Plural(r.Pods.Checked, "Pod", "Pods") + " checked)"
+	failsIfStrict := func(f revocation.Finding) bool { return f.Kind != revocation.RestartNotAwaited }
 	switch {
-	case len(r.Findings.With(revocation.PodCaveat)) > 0:
+	case slices.ContainsFunc(r.Findings.With(revocation.PodCaveat), failsIfStrict):
 		return "nothing is left to wait for, but some Pods could not be verified; --strict makes this an error"
 	case len(r.Findings.With(revocation.ValueCaveat)) > 0 && r.Pods.Checked > 0:
 		return "no Pod in " + in + " is older than the last write" + checked + ", but the value could not be verified; " +
 			"--strict makes this an error"
+	case r.Findings.Has(revocation.RestartNotAwaited):
+		return "no Pod in " + in + " has an old value" + checked + ", but not all new Pods are ready; --strict also waits for that"
 	case r.Pods.Checked == 0 && r.Pods.Unaffected > 0:
 		return "nothing to wait for: no running Pod in " + in + " reads these keys"
 	case r.Pods.Checked == 0:

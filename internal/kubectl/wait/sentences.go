@@ -32,7 +32,7 @@ var afterSource = map[revocation.Kind]string{
 	revocation.WrittenAgain: " was written again during the wait, and KICK cannot compare its contents, so the old value may be back: " +
 		"do not revoke it. " + expectHint,
 	revocation.OtherOldValue: " is unchanged since it had the old value, and does not have the value of --old-value-file: " +
-		"pass the same file as before, or a new --state for another value",
+		"put the value with which this rotation began back into the file; a new --state would say nothing about that value",
 }
 
 // afterKeys ends the sentences that begin with some keys of a source.
@@ -220,14 +220,6 @@ func (r *round) sourceOf(f revocation.Finding) *scan.Source {
 		}
 	}
 	return nil
-}
-
-// placeLines say where the old value is.
-func (r *round) placeLines() (lines []string) {
-	for _, place := range r.report().OldValue {
-		lines = append(lines, place.Message()+": replace the value there, or delete the object once nothing uses it")
-	}
-	return lines
 }
 
 // unchangedLines name the namespaces whose copies still have the old values.

@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/timeutil"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/statefile"
@@ -131,6 +132,7 @@ func (w *sourceWait) check(ctx context.Context) (r *round, err error) {
 	snapshot := revocation.Snapshot{Search: r.search.ForRevocation(), Copies: r.copies.ForRevocation()}
 	r.Decision = revocation.Decide(w.goal, w.memory, snapshot)
 	r.markRejectedPods()
+	r.podsAreDone = r.onlyUnusedSecretsLeft() && w.last != nil && w.last.onlyUnusedSecretsLeft()
 	w.memory = r.Memory
 	if !r.Findings.Has(revocation.NotReadable) {
 		w.last = r
@@ -152,21 +154,36 @@ func (w *sourceWait) resume(ctx context.Context, state *statefile.File) error {
 	if err != nil {
 		return err
 	}
-	// After a search of all namespaces, the flags choose the copies, because another team may have a Secret of the same name.
-	if choosesCopies := w.options.NamespacesChosen && namespaces.All(); !choosesCopies {
-		if w.options.NamespacesChosen {
-			if err := state.CheckSame(w.searchQuery.In, namespaces); err != nil {
-				return err
-			}
-		}
+	switch chosen, err := w.choosesCopies(ctx, state, namespaces); {
+	case err != nil:
+		return err
+	case !chosen:
 		w.copiesQuery.In = namespaces
 		w.goal.CopiesIn = nil // A namespace may have had the value under another name.
+	case w.goal.Source.Name != "":
+		w.PrintLine("checking %s in %s; the search for the old value covers %s", w.goal.Source.DisplayName(), w.copiesQuery.In, namespaces)
 	}
 	w.searchQuery.In = namespaces
 	w.goal.Unrelated = w.goal.Unrelated.Union(state.Unrelated)
 	w.memory = state.Memory
 	w.state = state
 	return nil
+}
+
+// choosesCopies reports whether the user has named a part of the searched namespaces, because the others have an unrelated source of the
+// same name. Any other difference from the state file is an error.
+func (w *sourceWait) choosesCopies(ctx context.Context, state *statefile.File, searched connection.Namespaces) (bool, error) {
+	if !w.options.NamespacesChosen || searched.All() {
+		return w.options.NamespacesChosen, nil
+	}
+	differs := state.CheckSame(w.copiesQuery.In, searched)
+	if differs == nil || w.goal.Source.Name == "" {
+		return false, differs
+	}
+	if included, err := state.Scope.Includes(ctx, w.Cluster, w.copiesQuery.In); err != nil || included {
+		return included, err
+	}
+	return false, differs
 }
 
 // save stores the memory. A file stays finished until the old value is found again.

@@ -26,7 +26,7 @@ type Options struct {
 	// Unrelated are the sources whose earlier contents did not have the old value.
 	Unrelated revocation.Patterns
 	// StateFile keeps what the searches for the old value have seen, and is empty for none. It names the namespaces too.
-	// NamespacesChosen is true if the user has also named some, which then have to agree.
+	// NamespacesChosen is true if the user has also named some, which then have to be among those.
 	StateFile        string
 	NamespacesChosen bool
 	// StartedAt is when the user ran the command, on the API server's clock. The wait is for the changes made before then.

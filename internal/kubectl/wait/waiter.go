@@ -244,7 +244,7 @@ func (w *waiter) loadRequiredChanges(ctx context.Context, target *workload.Workl
 	}
 	for _, readState := range readStates {
 		if !w.versionRead(readState) {
-			return "waiting for KICK to read " + readState.Source.DisplayName() + inspect.UnreadHint, nil
+			return "waiting for KICK to read " + readState.Source.DisplayName() + review.UnreadHint, nil
 		}
 	}
 	w.requiredChanges = facts.ObservedIn(readStates)
