@@ -75,6 +75,10 @@ func (g *generator) rotateAll() {
 func (g *generator) rotateBeforeRepairs() {
 	workloads := g.c.sortedWorkloads()
 	g.openAllGates(1)
+	spec := g.policy // The quiet period makes one change of all writes. Until the last of them, an earlier failure may block everybody.
+	spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet}
+	spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
+	g.applyPolicy(spec, g.trace.Policies[len(g.trace.Policies)-1])
 	g.finishRollouts(workloads)
 	g.rotateAll()
 	change := judge.GoodChange{At: g.c.now.Add(time.Nanosecond), Before: g.trace.all()}

@@ -39,8 +39,8 @@ type generator struct {
 	hasWreck bool
 	// valueCount numbers the values and images.
 	valueCount int
-	// oldValues are the values that rotations have set out to replace.
-	oldValues []string
+	// spreadValues are the values that rotations have set out to replace, or have copied to a second place.
+	spreadValues []string
 	// waits counts the rotations by the result of their last command.
 	waits map[wait.Result]int
 }

@@ -115,15 +115,16 @@ func (r *rotation) chooseValues() {
 		r.g.writeCleanly(name, r.g.repair)
 	}
 	r.g.writeCleanly(r.copiesOf(db)[0], func(data map[string]string) {
-		if slices.Contains(r.g.oldValues, data[passwordKey]) { // It may have been in a ConfigMap, which would not be unrelated.
+		if slices.Contains(r.g.spreadValues, data[passwordKey]) { // It may have been in a ConfigMap, which would not be unrelated.
 			maps.Copy(data, r.g.newContent(passwordKey))
 		}
 		r.oldValue = data[passwordKey]
 	})
-	r.g.oldValues = append(r.g.oldValues, r.oldValue)
+	r.g.spreadValues = append(r.g.spreadValues, r.oldValue)
 	r.oldValueFile = r.oldValue
 	r.newValue = r.g.newContent(passwordKey)[passwordKey]
 	if r.secondPlace.Name != "" {
+		r.g.spreadValues = append(r.g.spreadValues, r.newValue)
 		r.g.writeCleanly(r.secondPlace, func(data map[string]string) { data[passwordKey] = uriWith(r.oldValue) })
 		r.c.advance(time.Minute)
 	}
