@@ -47,9 +47,8 @@ type replica struct {
 	watches   *watchhealth.Tracker
 	traces    *report.Traces
 	// restClient requests non-resource paths such as /readyz.
-	restClient    rest.Interface
-	restMapper    meta.RESTMapper
-	watchRequests cache.WatchFuncWithContext
+	restClient rest.Interface
+	restMapper meta.RESTMapper
 	// mgr and ready are set once the API server has answered.
 	mgr   ctrl.Manager
 	ready readiness.Checks
@@ -80,9 +79,6 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 	if r.restMapper, err = apiutil.NewDynamicRESTMapper(config, httpClient); err != nil {
 		return nil, fmt.Errorf("set up the discovery of kinds: %w", err)
 	}
-	if r.watchRequests, err = apiserver.NewRequestWatch(config, httpClient); err != nil {
-		return nil, err
-	}
 	discoveryClient, err := discovery.NewDiscoveryClientForConfigAndClient(config, httpClient)
 	if err != nil {
 		return nil, fmt.Errorf("set up the clock: %w", err)
@@ -110,7 +106,7 @@ func (r *replica) discover(ctx context.Context) error {
 func (r *replica) setUpManager() error {
 	settings := managerOptions(r.options, r.sources)
 	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.restMapper, nil }
-	settings.Cache.NewInformer = r.withRequestWatch(withPagination(r.withTracking(r.workloads.WrapNewInformer(settings.Cache.NewInformer))))
+	settings.Cache.NewInformer = withPagination(r.withTracking(r.workloads.WrapNewInformer(settings.Cache.NewInformer)))
 	err := r.serveSelfSigned(&settings)
 	if err != nil {
 		return fmt.Errorf("set up the certificate: %w", err)
@@ -147,18 +143,6 @@ func (r *replica) withTracking(next workload.NewInformer) workload.NewInformer {
 		return r.watches.NewInformer(lists, func(tracked cache.ListerWatcher) cache.SharedIndexInformer {
 			return next(tracked, example, resync, indexes)
 		})
-	}
-}
-
-// withRequestWatch gives the informer of KickRequests a watch that needs less CPU time. That watch covers all namespaces, because
-// controller-runtime does not tell an informer its namespace.
-func (r *replica) withRequestWatch(next workload.NewInformer) workload.NewInformer {
-	return func(lists cache.ListerWatcher, example runtime.Object, resync time.Duration, indexes cache.Indexers) cache.SharedIndexInformer {
-		if _, ofRequests := example.(*v1alpha1.KickRequest); ofRequests && len(r.options.watchNamespaces) == 0 {
-			list := cache.ToListerWithContext(lists).ListWithContext
-			lists = &cache.ListWatch{ListWithContextFunc: list, WatchFuncWithContext: r.watchRequests}
-		}
-		return next(lists, example, resync, indexes)
 	}
 }
 

@@ -28,7 +28,6 @@ func NewLogger(ctx context.Context, options zap.Options, ownNamespace string) lo
 		options.StacktraceLevel = zapcore.PanicLevel // The report of a recovered panic brings its own stack trace.
 	}
 	log := zap.New(zap.UseFlagOptions(&options))
-	log = log.WithSink(lazySink{LogSink: log.GetSink()})
 	return log.WithSink(levelSink{LogSink: log.GetSink(), ownNamespace: ownNamespace, stopping: func() bool { return ctx.Err() != nil }})
 }
 

@@ -1,5 +1,5 @@
 // Package apiserver guards the connection to the API server. It waits for a server that is unreachable or not ready yet, notices a restore
-// of etcd, stops the writes of a former leader, and avoids needless decoding of KICK's own kinds.
+// of etcd, stops the writes of a former leader, and provides a client whose writes return only metadata.
 package apiserver
 
 import (
