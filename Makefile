@@ -180,12 +180,12 @@ each_timed = @for target in $(1); do \
 # Each of these targets has its own control plane and mostly waits.
 .PHONY: test-side-by-side
 test-side-by-side: bin/testbed
-	KUBERNETES=$$(bin/testbed versions | awk 'NR == 1 { print $$1 }') bin/testbed build # A compilation would starve the other tests.
+	bin/testbed build # A compilation would starve the other tests.
 	@echo "Running test-testbed, test-versions and test-faults at the same time, so their output is mixed."
-	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 test-testbed test-versions test-faults
+	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 --keep-going test-testbed test-versions test-faults VERSIONS='$(or $(VERSIONS),packaged)'
 
 .PHONY: test-all
-test-all: test test-more test-long faults test-bench pictures newcomer fuzz soak-model soak test-node test-rollouts ## Run every test, which takes hours
+test-all: test test-more test-newest test-long faults test-bench pictures newcomer fuzz soak-model soak test-node test-rollouts ## Run every test, which takes hours
 
 # The packages that start goroutines. The pure ones would only be several times slower with the race detector.
 CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report|webhooks
@@ -211,13 +211,19 @@ test-testbed: ## Test the testbed itself
 test-versions: build bin/testbed ## Test each installation method on the oldest, a middle and the newest Kubernetes (VERSIONS="1.31 1.33")
 	test/versions.sh
 
+.PHONY: test-newest
+test-newest: ## Run test-versions on the newest Kubernetes alone, which is compiled once
+	$(MAKE) test-versions VERSIONS=newest
+
 # PROCS processes share the specs. Each process runs its specs on one control plane with one KICK, and mostly waits.
 PROCS ?= 4
 # FOCUS is a regular expression that selects specs by name.
 FOCUS ?=
+# GINKGO_FLAGS go to Ginkgo, such as '--seed=7 --randomize-all' for another order.
+GINKGO_FLAGS ?=
 # The JSON reports in bin/ have the time of each spec.
 GINKGO = go tool ginkgo run $(WITH_CLUSTER) --no-color --procs=$(PROCS) --timeout=75m --output-dir=bin --fail-on-empty \
-  $(if $(FOCUS),--focus="$(FOCUS)")
+  $(if $(FOCUS),--focus="$(FOCUS)") $(GINKGO_FLAGS)
 
 .PHONY: test-integration
 test-integration: build bin/testbed ## Test the manager on a real control plane (FOCUS=…, PROCS=4; writes bin/integration.json)
@@ -276,10 +282,10 @@ fuzz: ## Run each fuzz test for a while (FUZZTIME=60s); inputs that fail are kep
 	done
 
 # The packages of internal/core that decide on restarts.
-MUTATED ?= freshness sourcerecord assess gate request
+MUTATED ?= freshness sourcerecord assess gate request progress revocation place trial canary
 
 .PHONY: mutate
-mutate: $(GREMLINS) ## List the edits of the deciding code that no unit test notices, which takes an hour (MUTATED="freshness gate")
+mutate: $(GREMLINS) ## List the edits of the deciding code that no unit test notices, which takes hours (MUTATED="freshness gate")
 	@for package in $(MUTATED); do hack/mutate.sh $(GREMLINS) "$$package"; done
 
 # SCALE=1 is 200 namespaces, 2,300 Deployments and 10,000 Secrets and ConfigMaps. PHASES and BENCH_FLAGS: see
@@ -329,7 +335,7 @@ test-faults: bin/manager-faults bin/testbed ## Run a small sample of the fault t
 bin/manager-faults:
 	go build -ldflags "-s -w" -tags wrongclock,$(TAGS) -o $@ ./cmd/manager
 
-# This target needs Chromium or Chrome, on the PATH or in KICK_TEST_BROWSER. Without a browser the tests skip and say what to install.
+# This target needs Chromium or Chrome, on the PATH or in KICK_TEST_BROWSER. Without a browser the tests skip, or fail in CI.
 .PHONY: pictures
 pictures: ## Check the plugin's SVG and HTML output in a browser, in light and dark mode (writes test/pictures/artefacts)
 	rm -rf test/pictures/artefacts

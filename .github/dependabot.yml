@@ -52,6 +52,7 @@ updates:
   - package-ecosystem: github-actions
     directories:
       - /
+      - /.github/actions/run
     schedule:
       interval: monthly
     groups:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the specs labelled every-version, one for each way into KICK, on several versions of Kubernetes. VERSIONS lists the
-# versions. The default is the oldest and a middle one of the packaged versions, and the newest version, which is compiled once.
+# versions. "packaged" stands for the oldest and a middle one of those on conda-forge, and "newest" for the one that has to be compiled.
 set -euo pipefail
 cd "$(dirname "$0")/integration"
 
@@ -11,7 +11,13 @@ spread() {
 
 known=$(../../bin/testbed versions)
 packaged=$(awk 'NR > 1 && $2 != "sources" { print $1 }' <<<"$known" | spread)
-versions=${VERSIONS:-$packaged $(awk 'NR == 1 { print $1 }' <<<"$known")}
+versions=${VERSIONS:-packaged newest}
+if [[ $versions == *packaged* && $(wc -w <<<"$packaged") -lt 2 ]]; then
+  echo "WARNING: OLDER VERSIONS OF KUBERNETES ARE NOT TESTED. They need Linux on x86-64, with micromamba, mamba or conda." >&2
+  [ -z "${CI:-}" ] || exit 1
+fi
+versions=${versions/packaged/$packaged}
+versions=${versions/newest/$(awk 'NR == 1 { print $1 }' <<<"$known")}
 go test -tags=cluster,grpcnotrace -c -o ../../bin/integration.test .
 
 failed=""

@@ -17,14 +17,17 @@ concurrency:
 jobs:
   check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, test, race, specs-1, specs-2, clusters, node, newest]
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v7
+      - uses: ./.github/actions/run
         with:
-          go-version: "1.26"
-          check-latest: true
-          cache-dependency-path: "**/go.sum"
-      - run: .ci/run
+          name: ${{ matrix.part }}
+          command: .ci/run ${{ matrix.part }}
+          root: ${{ matrix.part == 'node' }}

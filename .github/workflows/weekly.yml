@@ -16,30 +16,17 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-long, faults, test-bench, pictures, fuzz, soak-model, soak, test-rollouts]
-        include:
-          # A real node needs root.
-          - {target: test-node, root: true}
-          - {target: newcomer, root: true}
+        target: [test-long, faults, test-bench, pictures, fuzz, soak-model, soak, test-rollouts, newcomer]
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0 # The upgrade specs build earlier commits.
-      - uses: actions/setup-go@v7
+      - uses: ./.github/actions/run
         with:
-          go-version: "1.26"
-          check-latest: true
-          cache-dependency-path: "**/go.sum"
-      - name: Allow the user namespace that isolates Argo Rollouts
-        if: matrix.target == 'test-rollouts'
-        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - if: ${{ !matrix.root }}
-        run: make ${{ matrix.target }}
-      - if: matrix.root
-        run: |
-          sudo git config --global safe.directory '*'
-          sudo env "PATH=$PATH" make ${{ matrix.target }}
+          name: weekly # One cache for all, so that these jobs do not evict the caches of CI.
+          command: make ${{ matrix.target }}
+          root: ${{ matrix.target == 'newcomer' }}
 
   macos:
     runs-on: macos-26
@@ -53,6 +40,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: "**/go.sum"
+      - run: brew install cosign
       - run: make test-unit
 
   kind:

@@ -22,13 +22,18 @@ func (r *release) buildBinaries(ctx context.Context) error {
 	for i, b := range r.binaries {
 		r.progress("  %s, %d of %d", b.file(), i+1, len(r.binaries))
 		build := exec.CommandContext(ctx, "go", "build", "-v", "-tags", "grpcnotrace", "-trimpath", "-buildvcs=false",
-			"-ldflags", "-s -w -X main.version="+r.version, "-o", r.path(b.file()), "./"+filepath.Join(r.commands, b.command))
+			"-ldflags", r.linkerFlags(), "-o", r.path(b.file()), "./"+filepath.Join(r.commands, b.command))
 		build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+b.os, "GOARCH="+b.arch)
 		if err := r.compile(build); err != nil {
 			return wrapError(b.file(), err)
 		}
 	}
 	return nil
+}
+
+// linkerFlags set the version, and the repository to which the plugin's messages link.
+func (r *release) linkerFlags() string {
+	return "-s -w -X main.version=" + r.version + " -X github.com/kick-dev/kick/internal/kubectl/text.home=" + r.addresses.home()
 }
 
 // packagesPerLine gives a line about every half minute on a small machine.
@@ -140,7 +145,7 @@ func (r *release) binariesFor(command string) []binary {
 
 // checksummedFiles are the files that have a checksum.
 func (r *release) checksummedFiles() []string {
-	files := []string{r.chartArchive, r.manifest, alertsFile, krewManifest}
+	files := []string{r.chartArchive, r.manifest, alertsFile, krewManifest, notesFile}
 	for _, b := range r.binaries {
 		files = append(files, b.file(), b.sbom())
 	}

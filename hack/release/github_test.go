@@ -3,9 +3,12 @@ package main
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"sigs.k8s.io/yaml"
@@ -38,4 +41,25 @@ func TestDependabotUpdatesEveryModuleThatIsNotPinned(t *testing.T) {
 	if !slices.Equal(known, modules) {
 		t.Errorf("the updated and the pinned modules are %v, but the checkout has %v", known, modules)
 	}
+}
+
+func TestEachPartOfCIHasAJob(t *testing.T) {
+	var parts []string
+	for _, match := range regexp.MustCompile(`(?m)^part_(\S+)\(\)`).FindAllStringSubmatch(read(filepath.Join(checkout, ".ci", "run")), -1) {
+		parts = append(parts, match[1])
+	}
+	if want := "part: [" + strings.Join(parts, ", ") + "]"; !strings.Contains(read(filepath.Join(checkout, ".github", "workflows", "ci.yml")), want) {
+		t.Errorf("ci.yml lacks %s", want)
+	}
+}
+
+func TestCIGoesOnAfterAFailureAndEndsWithEachResult(t *testing.T) {
+	fake(t, "make", `[ "$1" != test-race ]`)
+	script := filepath.Join(checkout, ".ci", "run")
+	output, err := exec.CommandContext(t.Context(), script, "race", "clusters").Output()
+	if err == nil || !regexp.MustCompile(`\nrace +\d+ min .* FAILED\nclusters .* passed\n$`).Match(output) {
+		t.Errorf("%s%v", output, err)
+	}
+	_, err = command(t.Context(), nil, script, "clusters", "rcae")
+	wantError(t, err, `no part "rcae"`)
 }

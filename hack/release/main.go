@@ -92,6 +92,7 @@ func (r *release) run(ctx context.Context) error {
 		{"package the chart", r.packageChart, true},
 		{"render the chart", r.renderManifest, false},
 		{"extract the alert rules", r.extractAlerts, false},
+		{"write the release notes", r.writeNotes, false},
 		{"write the checksums", r.writeChecksums, false},
 		{"check the release", r.check, false},
 	} {

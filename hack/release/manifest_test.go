@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 func TestTheManifestAndTheAlertsOfTheRealChart(t *testing.T) {
@@ -15,7 +17,7 @@ func TestTheManifestAndTheAlertsOfTheRealChart(t *testing.T) {
 		helm: filepath.Join("bin", "helm"), addresses: addresses{repository: "team/fork"},
 	}
 	if _, err := os.Stat(r.helm); err != nil {
-		t.Skip("run make bin/helm first")
+		skip.OutsideCI(t, "run make bin/helm first")
 	}
 	if err := r.plan(); err != nil {
 		t.Fatal(err)

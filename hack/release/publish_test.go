@@ -19,6 +19,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/registry"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/validate"
+
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // checkout is found before any test changes the working folder.
@@ -178,7 +180,7 @@ func TestThePushedReleaseReadsBackAndMayBePushedAgain(t *testing.T) {
 	t.Run("by Helm", func(t *testing.T) {
 		r.helm = filepath.Join(checkout, "bin", "helm")
 		if _, err := os.Stat(r.helm); err != nil {
-			t.Skip("run make bin/helm first")
+			skip.OutsideCI(t, "run make bin/helm first")
 		}
 		rendered, err := r.helmCommand(t.Context(), "template", "kick", "oci://"+l.host+"/team/kick/charts/kick", "--version", "1.2.3",
 			"--plain-http", "--registry-config", filepath.Join(os.Getenv("DOCKER_CONFIG"), "config.json"))

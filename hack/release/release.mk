@@ -6,7 +6,7 @@ DIST := dist
 # An address counts only on the command line, so that neither a default nor a stray variable decides where a push goes.
 named = $(if $(filter command line,$(origin $(1))),$($(1)))
 RELEASE = GOGC=400 go run ./hack/release -version '$(VERSION)'
-ADDRESSES = -repository '$(call named,REPOSITORY)' -image '$(call named,IMAGE)'
+ADDRESSES = -repository '$(call named,REPOSITORY)' -image '$(call named,IMAGE)' -charts '$(call named,CHARTS)'
 TRIAL = $(RELEASE) -trial -platforms linux/$$(go env GOARCH) -helm bin/helm
 # $(call need,PROGRAM,WHAT TO INSTALL)
 need = command -v $(1) >/dev/null || { echo "make $@ needs $(1): install $(2)" >&2; exit 1; }
@@ -17,7 +17,7 @@ release: $(CYCLONEDX) bin/helm ## Build a release into dist/ (VERSION=…, PLATF
 
 .PHONY: publish
 publish: ## Push the image and the chart of dist/ (REPOSITORY=OWNER/NAME or IMAGE=REGISTRY/PATH, as for the release; CHARTS=…)
-	$(RELEASE) -publish $(ADDRESSES) -charts '$(call named,CHARTS)' -out '$(DIST)'
+	$(RELEASE) -publish $(ADDRESSES) -out '$(DIST)'
 
 # Signing without a key writes to Sigstore's public log, so it has to be asked for. A key stays out of that log.
 SIGNER = $(if $(call named,KEY),--key '$(KEY)' --use-signing-config=false --tlog-upload=false,$(if $(filter 1,$(call named,KEYLESS)),--yes))
@@ -30,7 +30,7 @@ sign: ## Sign what `make publish` pushed, by digest, and the checksums (KEY=cosi
 	cosign sign $(SIGNER) $$(cat '$(DIST)/digests.txt')
 	cosign sign-blob $(SIGNER) --bundle '$(DIST)/SHA256SUMS.sigstore.json' '$(DIST)/SHA256SUMS'
 
-# A release exists already if GitHub's web page made the tag, or if this target runs again.
+# A release exists already if GitHub's web page made the tag, or if this target runs again. Its text is kept then.
 ON_GITHUB = '$(VERSION)' --repo 'github.com/$(REPOSITORY)'
 PRERELEASE = $(if $(findstring -,$(VERSION)),--prerelease)
 
@@ -41,9 +41,11 @@ attach: ## Attach the files of dist/ to the GitHub release of the tag (REPOSITOR
 	@test -s '$(DIST)/kick-image_$(VERSION).oci.tar' || { echo "$(DIST) contains no release $(VERSION): run make release first" >&2; exit 1; }
 	if gh release view $(ON_GITHUB) >/dev/null 2>&1; then \
 	  gh release upload $(ON_GITHUB) --clobber '$(DIST)'/*; \
-	  gh release edit $(ON_GITHUB) --draft=false $(PRERELEASE); \
+	  text=$$(gh release view $(ON_GITHUB) --json body --jq .body); \
+	  grep -qF 'helm install' <<<"$$text" || text=$$(cat '$(DIST)/release-notes.md' && printf '\n%s' "$$text"); \
+	  gh release edit $(ON_GITHUB) --draft=false --notes "$$text" $(PRERELEASE); \
 	else \
-	  gh release create $(ON_GITHUB) --verify-tag --generate-notes $(PRERELEASE) '$(DIST)'/*; \
+	  gh release create $(ON_GITHUB) --verify-tag --notes-file '$(DIST)/release-notes.md' --generate-notes $(PRERELEASE) '$(DIST)'/*; \
 	fi
 
 .PHONY: docker-build

@@ -4,8 +4,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // runMake ignores the variables of a make that runs the tests.
@@ -47,9 +50,10 @@ func TestAPreReleaseTagGivesAPreRelease(t *testing.T) {
 			dist := t.TempDir()
 			file := filepath.Join(dist, (&release{version: version}).indexArchive())
 			write(t, file, "image")
+			write(t, filepath.Join(dist, notesFile), "helm install")
 			called := must(runMake(t, "attach", "REPOSITORY=a/b", "VERSION="+version, "DIST="+dist))
 			if !strings.HasPrefix(called, c.want+" "+version+" --repo github.com/a/b") || !strings.Contains(called, file) ||
-				strings.Contains(called, "--prerelease") != pre {
+				strings.Contains(called, "--prerelease") != pre || !regexp.MustCompile(`--notes(-file \S+.md| helm install)`).MatchString(called) {
 				t.Errorf("make attach ran gh %s", called)
 			}
 		}
@@ -58,7 +62,7 @@ func TestAPreReleaseTagGivesAPreRelease(t *testing.T) {
 
 func TestSignaturesOfThePushedDigestsVerify(t *testing.T) {
 	if _, err := exec.LookPath("cosign"); err != nil {
-		t.Skip("install cosign from conda-forge")
+		skip.OutsideCI(t, "install cosign from conda-forge")
 	}
 	r, l := published(t)
 	t.Setenv("COSIGN_PASSWORD", "")

@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // restartOptions are the flags of the command restart.
@@ -24,13 +25,13 @@ type restartOptions struct {
 	all, withdraw    bool
 }
 
-const restartHelp = `Requests manual restarts in your name, and shows when each restart will run. A kind without names selects
+var restartHelp = `Requests manual restarts in your name, and shows when each restart will run. A kind without names selects
 all its workloads.
 
 A restart waits for the checks of its policies, such as maintenance windows. --override bypasses some of the checks, and needs
 KICK's override role. --override-suspend also bypasses a suspended policy, and needs the permission to edit that policy. This
 page shows which checks apply to a manual restart, and which of them you can bypass:
-https://github.com/kick-dev/kick/blob/main/docs/gate.md
+` + text.ManualPage("gate.md") + `
 
 With secret/NAME or configmap/NAME, the command restarts the workloads whose Pods have an old value, for example after a leak.
 Update the Secret first. The command ends with a list of what it could not restart, such as Jobs, and then exits with 1. If

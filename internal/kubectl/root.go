@@ -165,7 +165,7 @@ func errorWithHint(err error) string {
 		return message + "\nAsk an administrator to bind one of KICK's roles in that namespace." +
 			" By default they are named kick-view (to read) and kick-restart (to wait and restart)."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `" cannot `): // A quota or a webhook forbids in other words.
-		return message + "\nhttps://github.com/kick-dev/kick/blob/main/docs/kubectl-kick.md lists the permissions that each command needs."
+		return message + "\n" + text.ManualPage("kubectl-kick.md") + " lists the permissions that each command needs."
 	default:
 		return message
 	}

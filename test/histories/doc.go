@@ -1,7 +1,7 @@
 // Package histories contains only tests. They run the real reconcilers and watch handlers of the controllers for changes and restarts
 // against a simulated cluster, the model, in virtual time. A history is one sequence of events in that cluster. The model knows what every
 // container has actually read, and writes a trace. The package judge checks the promises of docs/model.md from that trace alone.
-// One goroutine runs at a time, and a seed always gives the same history.
+// One goroutine of a history runs at a time, and a seed always gives the same history.
 //
 // The lists below name the files without _test.go. A "stamp" is a value of the restartedAt annotation.
 //

@@ -27,6 +27,10 @@ func TestMain(m *testing.M) {
 	for name, value := range defaults {
 		must(name, flag.Set(name, value))
 	}
+	flag.Parse()
+	if testing.Short() && usesDefaults() {
+		must("rapid.checks", flag.Set("rapid.checks", "3"))
+	}
 	debug.SetGCPercent(800) // The heap is small, so the default collects all the time.
 	os.Exit(m.Run())
 }

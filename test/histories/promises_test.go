@@ -15,6 +15,7 @@ func TestPromisesInCleanHistories(t *testing.T) { checkPromises(t, false) }
 func TestPromisesInHostileHistories(t *testing.T) { checkPromises(t, true) }
 
 func checkPromises(t *testing.T, hostile bool) {
+	t.Parallel()
 	var histories, restarts, due, hazards, limited, proceeds, wrecks int
 	waits := map[wait.Result]int{}
 	excused := map[string]int{}

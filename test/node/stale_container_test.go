@@ -71,8 +71,8 @@ var _ = Describe("A container that starts after a change, but with the old value
 		s.awaitRunning("old", web)
 		s.send(truth.Hang)
 		Eventually(s.truth.Has).WithContext(ctx).WithArguments(truth.Terminating).Should(BeTrue())
-		// The sync that stops the container also refreshes its volumes once, in the background. Nothing shows when that refresh is over.
-		Consistently(s.truth.Has).WithContext(ctx).WithArguments(truth.Terminating).WithTimeout(8 * time.Second).Should(BeTrue())
+		// The sync that stops the container also refreshes its volumes once, in the background.
+		Eventually(s.truth.Has).WithContext(ctx).WithArguments(truth.Refreshed).Should(BeTrue())
 
 		s.rewrite(source, "new")
 		s.awaitReads(web, "old", "old")

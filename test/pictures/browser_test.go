@@ -29,12 +29,17 @@ func browser(t *testing.T) string {
 	if named := os.Getenv(browserEnv); named != "" {
 		return named
 	}
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"} {
+	// On Ubuntu 24.04, AppArmor allows only the sandbox of Chrome.
+	for _, name := range []string{"google-chrome", "google-chrome-stable", "chromium", "chromium-browser", "chrome"} {
 		if path, err := exec.LookPath(name); err == nil {
 			return path
 		}
 	}
-	t.Skip("No Chromium is on the PATH. Install one, such as Debian's package chromium, or name it with " + browserEnv + ".")
+	const missing = "No Chromium is on the PATH. Install one, such as Debian's package chromium, or name it with " + browserEnv + "."
+	if os.Getenv("CI") != "" {
+		t.Fatal(missing)
+	}
+	t.Skip(missing)
 	return ""
 }
 

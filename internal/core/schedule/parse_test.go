@@ -11,6 +11,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 func TestCronAcceptsCommonSpellings(t *testing.T) {
@@ -48,7 +49,7 @@ func TestEveryZoneIsFoundInAnyLetterCase(t *testing.T) {
 	}
 	database, err := zip.OpenReader(filepath.Join(strings.TrimSpace(string(root)), "lib", "time", "zoneinfo.zip"))
 	if err != nil {
-		t.Skipf("this installation of Go has no list of zones: %v", err)
+		skip.OutsideCI(t, "this installation of Go has no list of zones: "+err.Error())
 	}
 	defer database.Close() //nolint:errcheck // read only
 	for _, file := range database.File {

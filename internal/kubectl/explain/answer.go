@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // Answer is the first three lines of the text. State follows the name of the workload. In ToDo, WORKLOAD stands for its name and -n.
@@ -85,7 +86,7 @@ func answerOf(in Input, r Report) Answer {
 	case d.Reason == "", d.Reason == v1alpha1.ReasonProgressing:
 		return Answer{"is not verified yet", d.Message, "try again in a moment; if nothing changes, run: kubectl kick doctor"}
 	case isStalled(in, d):
-		return withReason("is stalled", "fix the cause; see https://github.com/kick-dev/kick/blob/main/docs/reasons.md for "+d.Reason)
+		return withReason("is stalled", "fix the cause; see "+text.ManualPage("reasons.md")+" for "+d.Reason)
 	case d.Reason == v1alpha1.ReasonDryRun:
 		return withReason("is stale, and KICK only reports it", "set spec.dryRun: false in the policy if you want the restart")
 	case d.Action == ActionFollow:

@@ -104,7 +104,7 @@ func handleSignals(terminate <-chan os.Signal, liveness net.Listener) error {
 
 // hang lasts until the kubelet kills the container.
 func hang(terminate <-chan os.Signal, liveness net.Listener) error {
-	err := liveness.Close()
+	err := errors.Join(reportRefresh(), liveness.Close())
 	for err == nil {
 		<-terminate
 		err = folder.Send(truth.Terminating)

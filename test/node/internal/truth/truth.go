@@ -88,6 +88,8 @@ const (
 	Hang Signal = "hang"
 	// Terminating is the answer of a hung container to SIGTERM.
 	Terminating Signal = "terminating"
+	// Refreshed is a hung container's report that the kubelet has refreshed its volume.
+	Refreshed Signal = "refreshed"
 	// EndHook lets all hooks end.
 	EndHook Signal = "end-hook"
 )

@@ -19,6 +19,7 @@ import (
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
+	"github.com/kick-dev/kick/internal/testing/skip"
 	"github.com/kick-dev/kick/test/internal/poll"
 )
 
@@ -85,7 +86,7 @@ func start(t *testing.T) *running {
 	t.Helper()
 	r := &running{dir: t.TempDir()}
 	if missing := Missing(r.dir); len(missing) > 0 {
-		t.Skip("this machine lacks", missing)
+		skip.OutsideCI(t, fmt.Sprint("this machine lacks ", missing))
 	}
 	owner := &exec.Cmd{Path: "/proc/self/exe", Args: []string{"owner", r.dir}, Stderr: os.Stdout}
 	must(t, owner.Start())

@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // probeArgument makes the test binary look at its network.
@@ -41,7 +43,7 @@ func TestACommandHasLoopbackAndNothingElse(t *testing.T) {
 	exit, ran := errors.AsType[*exec.ExitError](err)
 	started := ran && exit.ExitCode() != notStarted
 	if err != nil && !started {
-		t.Skip(err)
+		skip.OutsideCI(t, err.Error())
 	}
 	if !ran || exit.ExitCode() != passed {
 		t.Errorf("the probe ended with %v, want the code %d", err, passed)

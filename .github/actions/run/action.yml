@@ -1,0 +1,43 @@
+name: Run a check
+description: Runs a command with Go, and with the caches of the last run of the same check.
+inputs:
+  name:
+    description: The name of the check, for its caches.
+    required: true
+  command:
+    description: The command.
+    required: true
+  root:
+    description: Whether the command needs root, as a real node does.
+    default: "false"
+
+runs:
+  using: composite
+  steps:
+    - id: go
+      uses: actions/setup-go@v7
+      with:
+        go-version: "1.26"
+        check-latest: true
+        cache: false # Its one cache would hold only what the quickest job has built.
+    # ~/.cache/kick has the tools and the control planes.
+    - uses: actions/cache@v5
+      with:
+        path: |
+          ~/.cache/kick
+          ~/.cache/go-build
+          ~/.cache/golangci-lint
+        key: ${{ inputs.name }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('**/go.sum', 'test/testbed/**', '.ci/run') }}
+        restore-keys: ${{ inputs.name }}-${{ steps.go.outputs.go-version }}-
+    - name: Allow the user namespaces that isolate tests from the network
+      shell: bash
+      run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+    - if: inputs.root != 'true'
+      shell: bash
+      run: ${{ inputs.command }}
+    - if: inputs.root == 'true'
+      shell: bash
+      run: |
+        git config --global safe.directory '*'
+        sudo env "PATH=$PATH" "HOME=$HOME" CI=true ${{ inputs.command }}
+        sudo chown -R "$USER" ~/.cache .

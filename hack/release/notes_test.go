@@ -1,0 +1,39 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func fork(t *testing.T) *release {
+	t.Helper()
+	r := &release{version: "v1.2.3", out: t.TempDir(), addresses: addresses{repository: "Acme/kick"}}
+	if err := r.addresses.complete(); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestTheNotesOfAForkInstallItsOwnChartAndPlugin(t *testing.T) {
+	r := fork(t)
+	if err := r.writeNotes(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	text := strings.ReplaceAll(read(r.path(notesFile)), "$platform", "linux_arm64")
+	for _, want := range []string{
+		"oci://ghcr.io/acme/kick/charts/kick --version 1.2.3 ",
+		"https://github.com/acme/kick/releases/download/v1.2.3/" + r.pluginArchive(binary{pluginCommand, platform{"linux", "arm64"}}),
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the notes lack %s:\n%s", want, text)
+		}
+	}
+}
+
+// The linker ignores a variable that does not exist.
+func TestThePluginOfAForkLinksToItsOwnManual(t *testing.T) {
+	help := must(command(t.Context(), nil, "go", "-C", checkout, "run", "-ldflags", fork(t).linkerFlags(), "./cmd/kubectl-kick", "restart", "--help"))
+	if !strings.Contains(help, "https://github.com/acme/kick/blob/main/docs/") {
+		t.Errorf("the help is:\n%s", help)
+	}
+}

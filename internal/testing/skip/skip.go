@@ -1,0 +1,16 @@
+// Package skip ends a test for which the machine lacks something.
+package skip
+
+import (
+	"os"
+	"testing"
+)
+
+// OutsideCI skips the test. In CI, where nobody reads the log of a green run, it fails the test.
+func OutsideCI(t testing.TB, reason string) {
+	t.Helper()
+	if os.Getenv("CI") != "" {
+		t.Fatal(reason)
+	}
+	t.Skip(reason)
+}
