@@ -123,7 +123,7 @@ func sample(t *testing.T, platforms string) *release {
 	if err := r.plan(); err != nil {
 		t.Fatal(err)
 	}
-	for _, step := range []func(context.Context) error{r.buildBinaries, r.assembleImages, r.packPlugins, r.writeKrewManifest} {
+	for _, step := range []func(context.Context) error{r.buildBinaries, r.assembleImages, r.packPlugins, r.writeKrewManifest, r.writeNotes} {
 		if err := step(t.Context()); err != nil {
 			t.Fatal(err)
 		}

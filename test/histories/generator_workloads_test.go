@@ -48,10 +48,10 @@ func (g *generator) scale(t *rapid.T) func() {
 // rotateAndScale writes a value that may break one Pod of each workload. An autoscaler adds Pods during the next rollout of each workload,
 // during its soak, or when it is stuck.
 func (g *generator) rotateAndScale(t *rapid.T) func() {
-	name := g.source(t)
+	name := oneOf(t, "source", g.workload(t).uses().sources()...)
 	flaw := oneOf(t, "flaw", noDefect, inOnePod+crashes, inOnePod+exits, inOnePod+staysNotReady)
-	delay := millis(t, "scale after", 500, 5000, 14000, 40000, 100000)
-	added := oneOf[int32](t, "added Pods", 1, 2)
+	delay := millis(t, "scale after", 500, 5000, 14000, 40000, 100000, 200000, 300000)
+	added := oneOf[int32](t, "added Pods", 1, 3)
 	return func() {
 		for _, w := range g.c.workloads {
 			w.onRestart = func() {

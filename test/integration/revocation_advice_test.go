@@ -10,6 +10,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -86,6 +87,15 @@ var _ = Describe("The advice of a rotation", func() {
 		Expect(podsOf(ctx, web)).To(HaveEach(HaveField("Annotations", HaveKey(v1alpha1.RestartedAtAnnotation))))
 		Expect(k8s.Delete(ctx, oldUser)).To(Succeed())
 		waits.exit(ctx, 0)
+	}, NodeTimeout(pollTimeout))
+
+	It("asks for no edit that the API server refuses", func(ctx SpecContext) {
+		p := newPipeline(ctx)
+		source := secret(p.namespace, "db", oldPassword)
+		source.Immutable = new(true)
+		literal := func(t *corev1.PodTemplateSpec) { app(t).Args = []string{oldPassword} }
+		create(ctx, source, deployment(p.namespace, "web", envFromSecret("db"), literal))
+		Expect(p.wait(ctx).blockOn(ctx, "under a new name", "in the Pod template")).To(noneMention("replace the value there"))
 	}, NodeTimeout(pollTimeout))
 
 	It("says that --strict would wait for a Pod that is still starting", func(ctx SpecContext) {

@@ -47,7 +47,7 @@ func (f *Freeze) Command(target string) string {
 func (f *Freeze) EmergencyHint(target string) string {
 	who := "run: "
 	if f.Suspended {
-		who = "a user who may edit the suspended policy can run: "
+		who = "a user with the override role who may edit the suspended policy can run: "
 	}
 	return "in an emergency, such as a leaked credential, " + who + f.Command(target)
 }

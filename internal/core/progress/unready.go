@@ -99,12 +99,13 @@ func (r *Rollout) Unready(restart Restart) (unready UnreadyPods) {
 			reason = NodeNotReady
 		case pod.added && !failed:
 			reason = AddedByScaling
-		case isTurnover(pod.Pod):
-			reason = Turnover
 		case before.claim(pod.Pod):
 			reason = r.afterBeingDown(pod.Pod)
 		case failed:
 			reason = Failing
+		}
+		if reason.Counts() && isTurnover(pod.Pod) {
+			reason = Turnover
 		}
 		unready = append(unready, UnreadyPod{Name: pod.Name, Reason: reason})
 	}

@@ -75,7 +75,8 @@ func (f SourceFacts) LastChange() LastChange {
 	last.AssumedReason = ""
 	if last.MayBeCached = f.Immutable && !f.hasCurrentRecord(last); last.MayBeCached {
 		last.AssumedReason = "the " + kind + " is immutable, and only KICK can tell whether it has replaced one of the same name, " +
-			"which a kubelet may still serve; if the name is new, wait with only --old-value-file and --state"
+			"which a kubelet may still serve; if the name is new, wait with only --old-value-file and --state, " +
+			"and otherwise use a new name"
 	}
 	return last
 }

@@ -36,7 +36,7 @@ func (r *Report) nextStep() (step string) {
 	case !r.Verified():
 		return r.explainCommand()
 	case !r.In.All():
-		return "check all namespaces with kubectl kick scan -A"
+		return "check all namespaces with kubectl kick scan -A, if you may list their Pods"
 	default:
 		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME --expect KEY=FILE"
 	}

@@ -30,6 +30,9 @@ type Place struct {
 	Consumers []string `json:"consumers,omitempty"`
 	// Unused is true for a Secret that nothing refers to. An operator may manage the credential itself through such a Secret.
 	Unused bool `json:"-"`
+	// Immutable and InPodSpec say why a simple edit does not remove the value.
+	Immutable bool `json:"-"`
+	InPodSpec bool `json:"-"`
 }
 
 // Message says where the value is, and who uses it.
@@ -69,7 +72,7 @@ func (i *inventory) searchSpec(namespace, object string, annotations map[string]
 	}
 	i.mutex.Lock()
 	for _, part := range parts {
-		i.search.places = append(i.search.places, Place{Namespace: namespace, Object: object, Part: part})
+		i.search.places = append(i.search.places, Place{Namespace: namespace, Object: object, Part: part, InPodSpec: true})
 	}
 	i.mutex.Unlock()
 	for _, pull := range spec.ImagePullSecrets {
@@ -132,7 +135,7 @@ func placeIn(key source.Key, name string) Place {
 }
 
 // addPlace notes a key that has the old value, with the Pods that read it.
-func (i *inventory) addPlace(key source.Key, name string) {
+func (i *inventory) addPlace(key source.Key, name string, immutable bool) {
 	place := placeIn(key, name)
 	reads := func(reference sourceref.Reference) bool {
 		return reference.Source == key.Source && reference.Reads(name)
@@ -162,6 +165,7 @@ func (i *inventory) addPlace(key source.Key, name string) {
 		}
 	}
 	place.Unused = key.Kind == v1alpha1.Secret && len(place.Consumers) == 0 && !i.anyOwnerUses(key)
+	place.Immutable = immutable
 	slices.Sort(place.Consumers)
 	place.Consumers = slices.Compact(place.Consumers)
 	i.search.places = append(i.search.places, place)

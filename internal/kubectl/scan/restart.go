@@ -172,9 +172,9 @@ func (i *inventory) howToReplace(o *owner) string {
 	switch {
 	case o.workload == nil:
 		return o.otherRestart().Remedy
-	case o.templateUser != "", o.workload.RolloutState().OnDelete, o.workload.RolloutState().Partitioned:
+	case o.templateUser != "", o.workload.RolloutState().OnDelete:
 		return "delete the Pods of " + o.String()
-	case !o.effective.Managed(), o.effective.DryRun(), i.kickAbsent(), kickIsDown:
+	case o.workload.RolloutState().Partitioned, !o.effective.Managed(), o.effective.DryRun(), i.kickAbsent(), kickIsDown:
 		return o.directRestart()
 	default:
 		return o.afterResuming(fmt.Sprintf("kubectl kick restart %s -n %s", o, o.namespace))
@@ -231,7 +231,7 @@ func (o *owner) directRestart() string {
 		name = o.Name
 	}
 	if o.workload.RolloutState().Partitioned { // No restart replaces the Pods below the partition.
-		return "delete the Pods of " + name
+		return "delete the Pods of " + name + ", or lower its partition if you have changed the Pod template"
 	}
 	return o.afterResuming(workload.RestartCommand(o.workload.Key.Kind) + " " + name + " -n " + o.namespace)
 }

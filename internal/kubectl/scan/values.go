@@ -78,7 +78,7 @@ func (i *inventory) readValues(key source.Key, object client.Object) {
 		switch i.query.OldValue.Find(values[name]) {
 		case credential.Found:
 			kept.WithOldValue = append(kept.WithOldValue, name)
-			i.addPlace(key, name)
+			i.addPlace(key, name, content.Immutable)
 		case credential.TooLarge:
 			kept.TooLarge = append(kept.TooLarge, name)
 		case credential.NotFound:

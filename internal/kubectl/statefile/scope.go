@@ -71,7 +71,7 @@ func uidOf(ctx context.Context, cluster *connection.Cluster, name string) (types
 // Namespaces returns the namespaces of the file, and fails if they are not those of this cluster. A deleted namespace has no Pods, so it
 // is left out as long as another one identifies the cluster.
 func (f *File) Namespaces(ctx context.Context, cluster *connection.Cluster) (connection.Namespaces, error) {
-	const advice = "check your kubectl context, or use another file"
+	const advice = "check your kubectl context, or, if you have not changed the value yet, use another file"
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(f.Scope.UIDs)) {
 		switch uid, err := uidOf(ctx, cluster, name); {
@@ -108,7 +108,8 @@ func (f *File) CheckSame(chosen, current connection.Namespaces) error {
 	if sameNames || chosen.Flags() == current.Flags() {
 		return nil
 	}
-	return fmt.Errorf("--state %s is for %s, and not for %s: write %s, or begin a new rotation with another file",
+	return fmt.Errorf("--state %s is for %s, and not for %s: write %s; for further namespaces, keep this file, "+
+		"scan them with a second one, and revoke only when both waits have succeeded",
 		f.path, current, chosen, current.Flags())
 }
 

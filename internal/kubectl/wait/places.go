@@ -24,10 +24,15 @@ func (r *round) placeLines() (lines []string) {
 		advice := ": replace the value there, or delete the object once nothing uses it"
 		switch {
 		case r.podsAreDone:
-			advice = ": no Pod uses it, and nothing else is left to wait for, so you can now delete it or replace the value"
+			advice = ": no Pod uses it, and nothing else is left to wait for in " + r.search.In.String() +
+				"; unless clients elsewhere still need the old value, you can now delete it"
 		case place.Unused:
 			advice = ": no Pod uses it; if an operator keeps the old value valid through it, leave it until this command says that you " +
 				"can delete it, and otherwise update or delete it now"
+		case place.Immutable:
+			advice = ": it is immutable, so store the new value under a new name, switch the workloads to that, and then delete it"
+		case place.InPodSpec:
+			advice = ": replace the value in the Pod template, and finish the rollout; a Job or a single Pod has to be created again"
 		}
 		lines = append(lines, place.Message()+advice)
 	}
@@ -37,15 +42,18 @@ func (r *round) placeLines() (lines []string) {
 	return lines
 }
 
-// unrelatedCopyHint is for a copy that lacks the expected value, and was never seen with the old one.
+// unrelatedCopyHint is for a copy that lacks the expected value, and may not be meant to get it.
 func (r *round) unrelatedCopyHint() []string {
 	mayBeUnrelated := func(f revocation.Finding) bool {
 		_, hadOldValue := r.Memory.Places[f.Source]
-		return slices.Contains([]revocation.Kind{revocation.OtherValue, revocation.KeyMissing}, f.Kind) && !hadOldValue
+		if f.Kind == revocation.OtherValue {
+			return !hadOldValue || len(r.sourceOf(f).Consumers) == 0
+		}
+		return f.Kind == revocation.KeyMissing
 	}
 	if !r.withState || !slices.ContainsFunc(r.Findings, mayBeUnrelated) || len(r.copies.Sources) == 1 {
 		return nil
 	}
-	return []string{"if " + r.goal.Source.DisplayName() + " is unrelated in some namespaces, name the others with -n or --namespaces; " +
-		"the search for the old value still covers " + r.search.In.String()}
+	return []string{"if " + r.goal.Source.DisplayName() + " is not meant to get that value in some namespaces, " +
+		"name the others with -n or --namespaces; the search for the old value still covers " + r.search.In.String()}
 }

@@ -29,9 +29,7 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	if err := w.resume(ctx, state); err != nil {
 		return nil, err
 	}
-	if state.Found {
-		s.PrintErrLine("This scan continues the rotation that began at %s. For a new rotation, use a new --state.", text.UTC(state.BeganAt))
-	}
+	w.announce()
 	r, err := w.checkAfterRead(ctx)
 	if err != nil {
 		return nil, err
@@ -62,6 +60,18 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	default:
 		w.sleepUntilRestartsCount(ctx, obstacles)
 		return r.search, listError("the wait would not succeed: fix the following, and run this command again", r.sentences(obstacles))
+	}
+}
+
+// announce says what the scan takes for granted, because a retry that has lost one of its files looks like a good run.
+func (w *sourceWait) announce() {
+	switch {
+	case w.state.Found:
+		w.PrintErrLine("This scan continues the rotation that began at %s, so --old-value-file must have the same value as then. "+
+			"For a new rotation, use a new --state.", text.UTC(w.state.BeganAt))
+	case len(w.goal.Unrelated) > 0:
+		w.PrintErrLine("This scan begins a new rotation. If you have already replaced the value somewhere, " +
+			"use a new --state without --unrelated.")
 	}
 }
 

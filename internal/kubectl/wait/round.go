@@ -71,6 +71,9 @@ func (r *round) progress() []string {
 		lines = append(lines, fmt.Sprintf("%s: %d of %s may have an old value",
 			r.goal.Source.DisplayName(), r.Pods.Affected, textutil.Plural(r.Pods.Checked, "Pod", "Pods")))
 	}
+	if r.anyPlaceInUse() && manual.Has(revocation.StalePods, revocation.PodsNotNewer) {
+		lines = append(lines, "replace the old value before you restart anything, or the new Pods read it again")
+	}
 	awaited := r.sentences(slices.Concat(manual, automatic, r.Findings.With(revocation.WaitsForRead)))
 	return slices.Concat(lines, scan.TruncateList(slices.Concat(r.placeLines(), r.unchangedLines(), awaited)),
 		r.unrelatedCopyHint(), distinct(overrideHints))
