@@ -195,8 +195,8 @@ type Health struct {
 	// +kubebuilder:validation:items:MaxLength=253
 	Unready []string `json:"unready,omitempty"`
 
-	// starting repeats the entries of unready whose Pod had not failed, for example because it was waiting for a node. If the replacement
-	// of such a Pod fails, the restart fails.
+	// starting repeats the entries of unready whose Pod had not failed for a reason of its own: it was waiting for a node, for example, or
+	// had already read the change. If the replacement of such a Pod fails, the restart fails.
 	//
 	// +optional
 	// +listType=atomic

@@ -82,3 +82,16 @@ func TestAnAddedPodWithoutANodeRaisesNoAlarm(t *testing.T) {
 		}
 	}
 }
+
+func TestAPodThatTheChangeHasBrokenAheadOfTheRestartExcusesNothing(t *testing.T) {
+	s, canary := withOneBrokenPod(t, v1alpha1.Deployment, noDefect)
+	s.c.advance(time.Hour)
+	s.suspend(true)
+	s.rotate("3" + string(inOnePod+crashes))
+	canary.deletePod(canary.live()[canary.fragileOrdinal()])
+	canary.resync()
+	s.c.advance(time.Minute)
+	s.suspend(false)
+	s.c.advance(time.Hour)
+	s.expectStalled(v1alpha1.ReasonCanaryFailed, "deployment/canary")
+}

@@ -62,7 +62,9 @@ func reads() []read {
 		{name: ReadBudgetPods, fetch: (*Gathering).readBudgetPods, need: assess.NeedBudgetPods},
 		{
 			name: ReadDiagnosis, fetch: (*Gathering).readDiagnosis, need: assess.NeedDiagnosis,
-			applies: func(g *Gathering) bool { return !g.Facts.Rollout.Complete },
+			applies: func(g *Gathering) bool {
+				return !g.Facts.Rollout.Complete || len(g.Facts.Pods) < int(g.Facts.Rollout.Replicas)
+			},
 			forget: func(facts *assess.Facts) {
 				facts.Diagnosis = assess.Diagnosis{}
 				facts.PodSummary = rollout.PodSummary{}

@@ -26,13 +26,19 @@ func assessOnDelete(in *input) Assessment {
 	return a
 }
 
-// awaitPods names a new Pod that does not become ready. Users must not be told to delete the healthy Pods then.
+// awaitPods finds a new Pod that does not become ready, or is refused. Users must not be told to delete the healthy Pods then.
 func awaitPods(in *input, counting progress.UnreadyPods) Assessment {
 	a := in.is(AwaitingReplacement)
-	a.OverduePod = in.rollout().OverdueNewPod(counting)
-	if len(counting) > 0 {
-		a.RecheckAt = in.now.Add(crashRecheckInterval)
+	if len(counting) == 0 {
+		return a
 	}
+	onlyAbsent := counting[0].Name == "" && len(in.facts.Pods) < int(in.facts.Rollout.Replicas) && in.facts.Revision != nil
+	if onlyAbsent && !in.facts.Diagnosis.Checked {
+		return in.needs(NeedDiagnosis)
+	}
+	a.Blocker.PodsRefused = onlyAbsent && in.facts.Diagnosis.PodsRefused
+	a.OverduePod = in.rollout().OverdueNewPod(counting)
+	a.RecheckAt = in.now.Add(crashRecheckInterval)
 	return a
 }
 

@@ -35,7 +35,7 @@ func unlessFresh(in *input, waiting Situation) Assessment {
 
 // needsRestart adds the restart that delivers some changes.
 func needsRestart(in *input, a Assessment, stale freshness.ChangeResults) Assessment {
-	a.Due = Due{ChangesToDeliver: stale.Changes(), Urgent: stale.AnyPod(isFailing), Health: healthOf(in)}
+	a.Due = Due{ChangesToDeliver: stale.Changes(), Urgent: stale.AnyPod(isFailing), Health: healthOf(in, stale)}
 	if in.facts.Rollout.HasReleases {
 		a.DownPods = in.rollout().DownStalePods(stale)
 	}
@@ -47,12 +47,12 @@ func needsRestart(in *input, a Assessment, stale freshness.ChangeResults) Assess
 
 // healthOf describes the workload before a restart. KICK stays responsible for the Pods that its running restart has taken down. So it
 // does after a canary has failed, or the next restart would pass with the same broken Pod.
-func healthOf(in *input) *v1alpha1.Health {
+func healthOf(in *input, stale freshness.ChangeResults) *v1alpha1.Health {
 	unfinished := !in.RolloutDone || in.facts.Rollout.OnDelete
 	if in.followsOwnStamp() && unfinished {
 		return in.rollout().HealthSince(in.Restart.Before)
 	}
-	health := in.rollout().Health()
+	health := in.rollout().Health(stale.Changes())
 	if health != nil && len(in.facts.Trials.Suspect()) > 0 {
 		health.Starting = health.Unready
 	}

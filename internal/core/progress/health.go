@@ -2,6 +2,7 @@ package progress
 
 import (
 	"slices"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -10,8 +11,8 @@ import (
 // maxNotReady limits the identities in a Health. The CRD states the limit too.
 const maxNotReady = 64
 
-// Health describes the workload before a restart. It is nil for a workload without replicas.
-func (r *Rollout) Health() *v1alpha1.Health {
+// Health describes the workload before a restart for some changes. It is nil for a workload without replicas.
+func (r *Rollout) Health(changes freshness.Changes) *v1alpha1.Health {
 	health := &v1alpha1.Health{Replicas: r.State.Replicas}
 	switch {
 	case health.Replicas == 0:
@@ -25,13 +26,24 @@ func (r *Rollout) Health() *v1alpha1.Health {
 			continue
 		}
 		health.Unready = append(health.Unready, pod.StableIdentity)
-		if !r.hasFailed(pod.Pod) {
+		if !r.hasFailed(pod.Pod) || mayHaveFailedOn(pod.Pod, changes) {
 			health.Starting = append(health.Starting, pod.StableIdentity)
 		}
 	}
 	slices.Sort(health.Unready)
 	slices.Sort(health.Starting)
 	return health
+}
+
+// mayHaveFailedOn reports whether a Pod may be down because it has read a change ahead of the restart, for example after an eviction.
+func mayHaveFailedOn(pod *freshness.Pod, changes freshness.Changes) bool {
+	for _, at := range changes {
+		restartedSince := pod.Restarted && pod.NotReadySince.After(at)
+		if restartedSince || !pod.ScheduledAt.Before(at.Truncate(time.Second)) {
+			return true
+		}
+	}
+	return false
 }
 
 // HealthSince describes the workload before a restart that replaces a running one, whose Health may be nil. Only the Pods that were not

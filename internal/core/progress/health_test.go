@@ -24,7 +24,7 @@ func TestHealthRecordsThePodsThatAreDownBeforeARestart(t *testing.T) {
 	} {
 		r := newRollout(pods...)
 		r.State = tc.state
-		if diff := cmp.Diff(tc.want, r.Health()); diff != "" {
+		if diff := cmp.Diff(tc.want, r.Health(nil)); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
 	}

@@ -32,7 +32,7 @@ func (r *Rollout) replicas(restart Restart) (replicas []replica) {
 		replicas = append(replicas, replica{Pod: pod, added: isSurplus() && hasSign})
 	}
 	for range min(int(r.State.Replicas)-len(pods), maxAbsent) {
-		replicas = append(replicas, replica{Pod: &freshness.Pod{NotReady: true}, added: isSurplus() && hasNoGap(pods)})
+		replicas = append(replicas, replica{Pod: &freshness.Pod{NotReady: true}, added: isSurplus() && r.hasNoGap(pods)})
 	}
 	return replicas
 }
@@ -58,13 +58,13 @@ func (r *Rollout) addedLast(restart Restart) []freshness.Pod {
 }
 
 // hasNoGap reports whether the Pods that do not exist belong behind some sorted Pods. Nothing shows which node of a DaemonSet lacks its Pod.
-func hasNoGap(pods []freshness.Pod) bool {
+func (r *Rollout) hasNoGap(pods []freshness.Pod) bool {
 	if len(pods) == 0 {
 		return false
 	}
 	last := &pods[len(pods)-1]
 	if hasOrdinal(last) {
-		return strings.HasSuffix(last.Name, "-"+strconv.Itoa(len(pods)-1))
+		return strings.HasSuffix(last.Name, "-"+strconv.Itoa(int(r.State.FirstOrdinal)+len(pods)-1))
 	}
 	return last.StableIdentity == ""
 }

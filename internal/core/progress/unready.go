@@ -59,7 +59,7 @@ type UnreadyPod struct {
 	Reason Reason
 }
 
-// UnreadyPods are the Pods that a workload lacks.
+// UnreadyPods are the Pods that a workload lacks. Those that do not exist come last.
 type UnreadyPods []UnreadyPod
 
 // Counting keeps the Pods that count against the restart.

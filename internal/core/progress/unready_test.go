@@ -74,6 +74,7 @@ func TestEachUnreadyPodGetsItsReason(t *testing.T) {
 		"one was pending, and one crashes":     {deployment, "RRC", pending, []Reason{Failing}},
 		"the restart has succeeded":            {deployment, "RRS", func(_ *Rollout, r *Restart) { r.Succeeded = true }, []Reason{Turnover}},
 		"an added member starts":               {statefulSet, "RRRS-", nil, []Reason{AddedByScaling, AddedByScaling}},
+		"the ordinals start at one":            {statefulSet, "-RRR", func(r *Rollout, _ *Restart) { r.State.FirstOrdinal = 1 }, []Reason{AddedByScaling}},
 		"a replaced member has no node":        {statefulSet, "RNRR", nil, []Reason{Starting}},
 		"a replaced member does not exist":     {statefulSet, "R-RR", nil, []Reason{Starting}},
 		"that member had failed before":        {statefulSet, "RCR", failed("web-1"), []Reason{DownBefore}},

@@ -303,6 +303,8 @@ func (d decision) awaitResume() Step {
 func (d decision) awaitReplacement() Step {
 	message := "KICK has set the restartedAt annotation, but the update strategy is OnDelete: delete the old Pods to finish the restart"
 	switch {
+	case d.Blocker.PodsRefused:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.blockerMessage())
 	case d.OverduePod != "" && d.Restart.Soaking:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.OverduePod, "become ready"))
 	case d.OverduePod != "":

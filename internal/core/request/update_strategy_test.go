@@ -124,3 +124,14 @@ func TestPodsThatAPartitionHasKeptNeedNoSecondStampUnderOnDelete(t *testing.T) {
 		t.Errorf("the history has %d restarts", restarts)
 	}
 }
+
+func TestOnDeleteIsBlockedWhileTheReplacementOfAPodIsRefused(t *testing.T) {
+	f := newFixture(t)
+	f.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
+	f.kick()
+	f.facts.Rollout = rollout.State{OnDelete: true, Replicas: 2}
+	for _, f.podsRefused = range []bool{true, false} {
+		f.decide()
+	}
+	f.expect("Executing/Stamping", "Executing/RolloutBlocked", "Executing/AwaitingManualReplacement")
+}

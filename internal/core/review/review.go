@@ -25,7 +25,8 @@ type Review struct {
 	// ServiceAccountSources are the sources that clusters add to every Pod. They are not among PodOnlySources, and weaken no result.
 	ServiceAccountSources []sourceref.Source
 
-	facts *assess.Facts
+	facts         *assess.Facts
+	awaitsNewPods bool
 	// nextRestart are the changes that the next restart would deliver.
 	nextRestart freshness.ChangeResults
 }
@@ -42,6 +43,7 @@ func From(a assess.Assessment, status *v1alpha1.KickRequestStatus, facts *assess
 	if a.TemplateUsedElsewhere {
 		return r
 	}
+	r.awaitsNewPods = facts.Rollout.OnDelete && len(facts.RolloutAt(now).Unready(a.Baseline).Counting()) > 0
 	r.ChangeResults = a.RequiredResults()
 	trusted := a.Results.Of(a.Adoption.Trusted)
 	r.Assumed = trusted.Unproven().Changes().NewestFirst()
@@ -61,6 +63,9 @@ func From(a assess.Assessment, status *v1alpha1.KickRequestStatus, facts *assess
 
 // Rollout is what the workload's status reports.
 func (r Review) Rollout() rollout.State { return r.facts.Rollout }
+
+// RolloutFinished is RolloutDone, but includes the new Pods of an OnDelete workload, whose status does not wait for them.
+func (r Review) RolloutFinished() bool { return r.RolloutDone && !r.awaitsNewPods }
 
 // Message is the Message of the reviewed assessment.
 func (r Review) Message() string { return Message(&r.Assessment, r.facts) }

@@ -48,6 +48,8 @@ type State struct {
 	ParallelPods bool
 	// OrderedReady is true for a StatefulSet that replaces no Pod while one Pod is not ready, not even that Pod.
 	OrderedReady bool
+	// FirstOrdinal is that of the first Pod of a StatefulSet.
+	FirstOrdinal int32
 	// Available: some Pod is available, so all its containers run.
 	Available bool
 	// Message says what an incomplete rollout waits for.

@@ -19,6 +19,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 		Partitioned: partition(set) > 0, Available: set.Status.ReadyReplicas > 0,
 		Replicas: ptr.Deref(set.Spec.Replicas, 1), ParallelPods: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
 	}
+	state.FirstOrdinal = ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start
 	state.OrderedReady = waitsForUnreadyPods(set)
 	status := &set.Status
 	desired := state.Replicas

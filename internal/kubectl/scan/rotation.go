@@ -51,7 +51,7 @@ func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review, crashi
 		h.Facts.Unfinished = append(h.Facts.Unfinished, revocation.Unfinished{Owner: o.String(), Crashing: crashing})
 		return
 	}
-	if o.request == nil || reviewed.RolloutDone || !o.effective.Managed() {
+	if o.request == nil || reviewed.RolloutFinished() || !o.effective.Managed() {
 		return
 	}
 	status := &o.request.Status

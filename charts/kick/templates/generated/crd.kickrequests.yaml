@@ -431,8 +431,8 @@ spec:
                         type: integer
                       starting:
                         description: |-
-                          starting repeats the entries of unready whose Pod had not failed, for example because it was waiting for a node. If the replacement
-                          of such a Pod fails, the restart fails.
+                          starting repeats the entries of unready whose Pod had not failed for a reason of its own: it was waiting for a node, for example, or
+                          had already read the change. If the replacement of such a Pod fails, the restart fails.
                         items:
                           maxLength: 253
                           type: string
