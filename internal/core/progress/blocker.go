@@ -50,7 +50,7 @@ func (r *Rollout) Blocker(changes freshness.ChangeResults, evictionsBlocked bool
 	return blocker, r.Now.Add(MaxDiagnoseAfter)
 }
 
-// BlockingMember names a Pod that keeps the rollout of a StatefulSet with the Parallel policy from replacing the remaining Pods. It is empty
+// BlockingMember names a Pod that keeps the rollout of a StatefulSet with the Parallel policy from replacing the other Pods. It is empty
 // unless every unready Pod was down before the restart too, because any other Pod may just be slow.
 func (r *Rollout) BlockingMember(unready UnreadyPods) string {
 	mayBeSlow := func(pod UnreadyPod) bool { return pod.Reason != DownBefore }

@@ -74,7 +74,7 @@ func (r *Rollout) HealthSince(first *v1alpha1.Health) *v1alpha1.Health {
 // predecessors counts the Pods that were not ready before a restart, by their stable identity. Each explains one Pod after the restart.
 type predecessors struct{ failed, starting map[string]int }
 
-// unreadyBefore reads a Health, which may be nil. A ReplicaSet that is scaled down removes its unready Pods first, and they explain nothing.
+// unreadyBefore reads a Health, which may be nil. A ReplicaSet that is scaled down removes its unready Pods first, which explain nothing.
 func (r *Rollout) unreadyBefore(health *v1alpha1.Health) predecessors {
 	p := predecessors{failed: map[string]int{}, starting: map[string]int{}}
 	if health == nil {

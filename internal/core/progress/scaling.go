@@ -57,7 +57,7 @@ func (r *Rollout) addedLast(restart Restart) []freshness.Pod {
 	return pods
 }
 
-// hasNoGap reports whether the Pods that do not exist belong behind some sorted Pods. Nothing shows which node of a DaemonSet lacks its Pod.
+// hasNoGap reports whether the Pods that do not exist belong behind some sorted Pods. Nothing shows which node of a DaemonSet lacks one.
 func (r *Rollout) hasNoGap(pods []freshness.Pod) bool {
 	if len(pods) == 0 {
 		return false

@@ -311,7 +311,8 @@ func (d decision) awaitReplacement() Step {
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked,
 			textutil.JoinParts("the new Pod "+d.OverduePod+" does not become ready", onDeleteAdvice))
 	case len(d.AwaitedPods) > 0:
-		message = "the old Pods are gone, and the restart finishes when these are ready: " + textutil.JoinShort(d.AwaitedPods.Descriptions())
+		message = "the old Pods are gone, and the restart finishes when these are ready: " +
+			textutil.JoinShort(d.AwaitedPods.Descriptions())
 	case !d.RolloutDone:
 		message = "the update strategy is OnDelete, so the restart finishes when you have deleted all old Pods: " + d.facts.Rollout.Message
 	}

@@ -82,8 +82,8 @@ func (f *File) Namespaces(ctx context.Context, cluster *connection.Cluster) (con
 			return connection.Namespaces{}, err
 		case err != nil:
 		case uid != f.Scope.UIDs[name]:
-			return connection.Namespaces{},
-				withLostAdvice(fmt.Errorf("--state %s is from another cluster, or namespace %s was created again: %s", f.path, name, advice))
+			return connection.Namespaces{}, withLostAdvice(
+				fmt.Errorf("--state %s is from another cluster, or namespace %s was created again: %s", f.path, name, advice))
 		default:
 			names = append(names, name)
 		}
