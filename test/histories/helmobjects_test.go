@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -47,10 +48,12 @@ func (ch *chart) store(r *chartRevision) {
 	c.put(record)
 }
 
-// gzipWriter is shared, because a new writer allocates a megabyte.
-var gzipWriter = must(gzip.NewWriterLevel(nil, gzip.BestSpeed))
+// gzipWriters are shared, because a new writer allocates a megabyte.
+var gzipWriters = sync.Pool{New: func() any { return must(gzip.NewWriterLevel(nil, gzip.BestSpeed)) }}
 
 func encodeRelease(record fields) []byte {
+	gzipWriter := gzipWriters.Get().(*gzip.Writer)
+	defer gzipWriters.Put(gzipWriter)
 	var packed bytes.Buffer
 	gzipWriter.Reset(&packed)
 	must(gzipWriter.Write(encode(record)))
