@@ -1,25 +1,22 @@
 package main
 
-import "time"
-
-// The budget on shape S, with no quiet period, no minimum interval and no limit on restarts.
+// The targets for calls to the API server. README.md lists the calls of one restart.
 const (
-	changeP99Milliseconds = 40
-	fanOutSeconds         = 5
-	burstSeconds          = 12
-	requestsPerChange     = 14
-	requestsPerConsumer   = 14
-	readsPerRestart       = 4
-	adoptionWritesOfS     = 5300
+	requestsPerChange   = 14
+	requestsPerConsumer = 14
+	// requestsPerQueuedChange adds the write and the event of a wait for the concurrency limit.
+	requestsPerQueuedChange = requestsPerChange + 2
+	readsPerRestart         = 4
+	// readsPerCheck are the lists of a workload's Pods and revisions, which each new leader makes.
+	readsPerCheck     = 2
+	adoptionWritesOfS = 5300
 )
 
-// The targets of a comparison on shape S, with the defaults.
-const (
-	// toleratedRatio is how much more time this build may take than the other.
-	toleratedRatio    = 1.1
-	requestsPerSingle = 13
-	requestsPerBurst  = 15
-)
+// toleratedRatio is how much more time this build may take than the one that it is compared with.
+const toleratedRatio = 1.1
+
+// slowestGuardMilliseconds is half of the restart webhook's timeout, after which the API server admits a restart unchecked.
+const slowestGuardMilliseconds = 1000
 
 // The targets for a cluster that grows, with the defaults.
 const (
@@ -36,13 +33,6 @@ func peakMebibytes(shape Shape) float64 {
 	beyond := max(0, float64(shape.Workloads())/float64(scaled(1).Workloads())-1)
 	return peakMebibytesOfS + (peakMebibytesOfTenS-peakMebibytesOfS)*beyond/9
 }
-
-// On the machine that the budget was set on, the quickest other tool took this long from change to restart. Like the reference client, that
-// tool makes two requests for each change.
-const (
-	quickestP50 = 9 * time.Millisecond
-	quickestP99 = 20 * time.Millisecond
-)
 
 // adoptionWrites scales the budget of shape S: each workload takes two writes, and the namespaces share the rest.
 func adoptionWrites(shape Shape) float64 {

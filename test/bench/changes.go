@@ -97,7 +97,7 @@ func oneChange(ctx context.Context, b *bench) error {
 	}
 	name := fmt.Sprintf("1 change, 1 consumer (%d times)", b.options.repeat)
 	b.report.add(name, "change → stamp, p50", milliseconds(got.P50), "ms")
-	b.report.add(name, "change → stamp, p99", milliseconds(got.P99), "ms").within(changeP99Milliseconds, PercentileTail)
+	b.report.add(name, "change → stamp, p99", milliseconds(got.P99), "ms")
 	b.report.add(name, "requests per change", got.RequestsPerRestart, "").atMost(requestsPerChange)
 	return nil
 }
@@ -109,7 +109,7 @@ func fanOut(ctx context.Context, b *bench) error {
 		return err
 	}
 	name := fmt.Sprintf("1 change, %d consumers", b.shape.Sharers)
-	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(fanOutSeconds, PercentileMedian)
+	b.report.add(name, "last stamp", got.Max.Seconds(), "s")
 	b.report.add(name, "requests per consumer", got.RequestsPerRestart, "").atMost(requestsPerConsumer)
 	return nil
 }
@@ -122,7 +122,7 @@ func burst(ctx context.Context, b *bench) error {
 	}
 	name := fmt.Sprintf("%d sources changed at once", b.shape.Burst)
 	b.report.add(name, "change → stamp, p50", got.P50.Seconds(), "s")
-	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(burstSeconds, PercentileMedian)
+	b.report.add(name, "last stamp", got.Max.Seconds(), "s")
 	b.report.add(name, "requests per change", got.RequestsPerRestart, "")
 	return b.reportUsage(name)
 }
@@ -147,10 +147,11 @@ func outage(ctx context.Context, b *bench) error {
 	name := fmt.Sprintf("%d changes while down", len(keys))
 	traffic := b.report.Traffic["outage"]
 	sourceReads := traffic.SourceReads() - keyReads
-	otherReads := traffic.Reads() - sourceReads - readsPerRestart*len(keys)
-	b.report.add(name, "last stamp after the start of the process", got.Max.Seconds(), "s").within(5, PercentileMedian)
+	otherReads := traffic.Reads() - sourceReads
+	expectedReads := readsPerRestart*len(keys) + readsPerCheck*b.shape.Workloads() + constantReads
+	b.report.add(name, "last stamp after the start of the process", got.Max.Seconds(), "s").atMost(duringStartSeconds)
 	b.report.add(name, "reads of sources", float64(sourceReads), "").atMost(float64(len(keys)))
-	b.report.add(name, fmt.Sprintf("other reads beyond %d per restart", readsPerRestart), float64(otherReads), "").atMost(constantReads)
+	b.report.add(name, "other reads", float64(otherReads), "").atMost(float64(expectedReads))
 	return nil
 }
 

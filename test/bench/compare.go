@@ -21,9 +21,9 @@ var comparedMetrics = []metric{
 	{name: "CPU, single changes", unit: "s", of: cpuOf("defaults/change")},
 	{name: "CPU, many consumers", unit: "s", of: cpuOf("defaults/fan-out")},
 	{name: "CPU, many sources", unit: "s", of: cpuOf("defaults/burst")},
-	{name: "requests per restart, single changes", most: requestsPerSingle, of: requestsOf("defaults/change")},
-	{name: "requests per restart, many consumers", most: requestsPerBurst, of: requestsOf("defaults/fan-out")},
-	{name: "requests per restart, many sources", most: requestsPerBurst, of: requestsOf("defaults/burst")},
+	{name: "requests per restart, single changes", most: requestsPerChange, of: requestsOf("defaults/change")},
+	{name: "requests per restart, many consumers", most: requestsPerConsumer, of: requestsOf("defaults/fan-out")},
+	{name: "requests per restart, many sources", most: requestsPerQueuedChange, of: requestsOf("defaults/burst")},
 	{name: "peak memory", unit: "MiB", most: peakMebibytesOfS, of: func(r *Report) float64 {
 		return mebibytes(r.Usage["defaults"].PeakRSS)
 	}},

@@ -100,7 +100,7 @@ func (m *manager) restart(ctx context.Context) (Usage, error) {
 	return m.usage()
 }
 
-// idle waits until KICK has all but stopped using the CPU. After a start it checks every request without a call to the API server.
+// idle waits until KICK has all but stopped using the CPU. After a start, some of its checks make no call to the API server.
 func (m *manager) idle(ctx context.Context) error {
 	before := -time.Hour
 	return poll(ctx, idleAfter, "KICK to be idle", func() (bool, error) {

@@ -54,13 +54,7 @@ func comparison(ctx context.Context, b *bench) error {
 	if err := r.watch(); err != nil {
 		return err
 	}
-	if err := measureOther(ctx, b, "reference"); err != nil {
-		return err
-	}
-	if changes, measured := b.report.Others["reference"]["change"]; measured {
-		b.report.scaleTargets(changes)
-	}
-	return nil
+	return measureOther(ctx, b, "reference")
 }
 
 // measureOther repeats KICK's experiments with another tool in its place, and compares the two.

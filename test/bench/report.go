@@ -47,33 +47,14 @@ type Row struct {
 	Measure string `json:"measure"`
 	Unit    string `json:"unit"`
 	// Limit is the target, or nil if the row has none.
-	Limit *float64 `json:"limit,omitempty"`
-	// ScaledBy scales a target of time on slower machines. It is empty for other targets.
-	ScaledBy Percentile `json:"pace,omitempty"`
-	// LimitHere is the target of time on this machine, or nil if the reference did not run.
-	LimitHere *float64 `json:"limitHere,omitempty"`
-	Measured  float64  `json:"measured"`
+	Limit    *float64 `json:"limit,omitempty"`
+	Measured float64  `json:"measured"`
 	// Flat is true for a cost that should not grow with the cluster.
 	Flat bool `json:"flat,omitempty"`
 }
 
 // Met reports whether the row meets its target. A row without a target does.
-func (r *Row) Met() bool {
-	if r.LimitHere != nil {
-		return r.Measured <= *r.LimitHere
-	}
-	return r.Limit == nil || r.Measured <= *r.Limit
-}
-
-// Percentile names the reference's latency that scales a target.
-type Percentile string
-
-const (
-	// PercentileMedian is the median from change to restart.
-	PercentileMedian Percentile = "p50"
-	// PercentileTail is the 99th percentile from change to restart.
-	PercentileTail Percentile = "p99"
-)
+func (r *Row) Met() bool { return r.Limit == nil || r.Measured <= *r.Limit }
 
 func newReport(shape Shape, version string) *Report {
 	return &Report{
@@ -96,27 +77,8 @@ func (r *Report) addLatencies(phase string, latencies Latencies) {
 	r.add(phase, "last stamp", latencies.Max.Seconds(), "s")
 }
 
-// atMost sets a target that holds on every machine.
+// atMost sets the target.
 func (r *Row) atMost(limit float64) { r.Limit = &limit }
-
-// within sets a target of time, which grows on a slower machine.
-func (r *Row) within(limit float64, pace Percentile) {
-	r.Limit = &limit
-	r.ScaledBy = pace
-}
-
-// scaleTargets raises the targets of time by the factor by which the reference is slower than the quickest tool on the budget's machine.
-func (r *Report) scaleTargets(reference Latencies) {
-	slower := map[Percentile]float64{
-		PercentileMedian: float64(reference.P50) / float64(quickestP50),
-		PercentileTail:   float64(reference.P99) / float64(quickestP99),
-	}
-	for _, row := range r.Rows {
-		if row.ScaledBy != "" {
-			row.LimitHere = new(*row.Limit * max(1, slower[row.ScaledBy]))
-		}
-	}
-}
 
 func latenciesOf(values []time.Duration) Latencies {
 	return Latencies{
@@ -127,21 +89,16 @@ func latenciesOf(values []time.Duration) Latencies {
 // Markdown writes the table.
 func (r *Report) Markdown(out io.Writer) {
 	fmt.Fprintf(out, "\nKICK %s on %d workloads in %d namespaces\n\n", r.Version, r.Shape.Workloads(), r.Shape.Namespaces+1)
-	fmt.Fprintln(out, "| phase | measure | target | at this machine's pace | measured | met |")
-	fmt.Fprintln(out, "|---|---|---|---|---|---|")
+	fmt.Fprintln(out, "| phase | measure | target | measured | met |")
+	fmt.Fprintln(out, "|---|---|---|---|---|")
 	for _, row := range r.Rows {
 		target := ""
-		here := ""
 		met := ""
 		if row.Limit != nil {
 			target = "≤ " + quantity(*row.Limit, row.Unit)
 			met = yesIf(row.Met())
 		}
-		if row.LimitHere != nil {
-			here = "≤ " + quantity(*row.LimitHere, row.Unit)
-		}
-		fmt.Fprintf(out, "| %s | %s | %s | %s | %s | %s |\n",
-			row.Phase, row.Measure, target, here, quantity(row.Measured, row.Unit), met)
+		fmt.Fprintf(out, "| %s | %s | %s | %s | %s |\n", row.Phase, row.Measure, target, quantity(row.Measured, row.Unit), met)
 	}
 	fmt.Fprintln(out)
 }

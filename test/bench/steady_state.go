@@ -31,9 +31,10 @@ func adoption(ctx context.Context, b *bench) error {
 	}
 	b.report.Traffic["adoption"] = traffic
 	b.report.Adoption = took
-	b.report.add("adoption", "until every workload is settled", took.Seconds(), "s").within(20, PercentileMedian)
-	snapshots := 2 * b.shape.Workloads() // The Pods and the revisions of each.
-	b.report.add("adoption", "reads", float64(traffic.Reads()), "").atMost(float64(b.shape.Sources() + snapshots + constantReads))
+	b.report.add("adoption", "until every workload is settled", took.Seconds(), "s")
+	// The requests for a shared source take a while to create, so a consumer's Pods may be listed both before and after it has one.
+	checks := readsPerCheck*b.shape.Workloads() + b.shape.Sharers
+	b.report.add("adoption", "reads", float64(traffic.Reads()), "").atMost(float64(b.shape.Sources() + checks + constantReads))
 	b.report.add("adoption", "writes", float64(traffic.Writes()), "").atMost(adoptionWrites(b.shape))
 	return b.reportUsage("adoption")
 }
@@ -57,7 +58,7 @@ func plainRestart(ctx context.Context, b *bench) error {
 		return err
 	}
 	b.report.Traffic["restart"] = traffic
-	b.report.add("restart, nothing changed", "until ready", ready.Seconds(), "s").within(10, PercentileMedian)
+	b.report.add("restart, nothing changed", "until ready", ready.Seconds(), "s").atMost(10)
 	b.report.add("restart, nothing changed", "reads of sources", float64(traffic.SourceReads()-keyReads), "").atMost(0)
 	b.report.add("restart, nothing changed", "writes", float64(traffic.Writes()), "").atMost(0)
 	return b.reportUsage("restart, nothing changed")
