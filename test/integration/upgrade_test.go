@@ -73,7 +73,8 @@ func managerContainers(ctx context.Context, home string) string {
 	return kubectl(ctx, "get", "pods", "--namespace", home, "--output", "jsonpath={.items[*].spec.containers[*]}")
 }
 
-var _ = Describe("An upgrade from an earlier commit", longSpec, func() {
+// Each spec compiles a manager with the dependencies of its time. Side by side they would compile those several times, and starve other specs.
+var _ = Describe("An upgrade from an earlier commit", Serial, longSpec, func() {
 	DescribeTable("lets no follower pass a canary that soaks or has failed, and neither does the way back", func(ctx SpecContext, commit string) {
 		home := installPrevious(ctx, commit)
 		type pair struct{ canary, follower *appsv1.Deployment }
