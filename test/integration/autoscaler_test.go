@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -29,11 +30,10 @@ const tick = "scaler/tick"
 // replicasAt is how many replicas the scaler asks for at a tick: between 2 and 9.
 func replicasAt(tick int) int32 { return int32(2 + tick%8) }
 
-// scaleInterval is the time between two writes of a scaler: long enough for the Pods to start on a slow machine, since a restart waits for
-// a moment in which they all have.
+// scaleInterval is how long a scaler keeps a size once its Pods are available. A restart waits for such a moment.
 const scaleInterval = 15 * pollInterval
 
-// scaler scales a Deployment without a pause.
+// scaler scales a Deployment again and again.
 type scaler struct {
 	w    *appsv1.Deployment
 	last int // the tick written last
@@ -57,8 +57,18 @@ func (s *scaler) run(ctx context.Context) {
 		if k8s.Patch(context.WithoutCancel(ctx), s.w.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(body))) == nil {
 			s.last++
 		}
-		time.Sleep(scaleInterval)
+		if wait.PollUntilContextCancel(ctx, pollInterval, true, s.sizeReached) == nil {
+			time.Sleep(scaleInterval)
+		}
 	}
+}
+
+func (s *scaler) sizeReached(ctx context.Context) (bool, error) {
+	var w appsv1.Deployment
+	if err := k8s.Get(ctx, client.ObjectKeyFromObject(s.w), &w); err != nil {
+		return false, err
+	}
+	return w.Status.ObservedGeneration == w.Generation && w.Status.AvailableReplicas >= *w.Spec.Replicas, nil
 }
 
 // end stops the scaler and returns its last tick.
