@@ -51,6 +51,16 @@ func scaled(ctx context.Context, w client.Object, times int) string {
 	return fmt.Sprintf("median %s, slowest %s", took[len(took)/2], took[len(took)-1])
 }
 
+// removeLivenessProbe lets KICK's replicas hang without being restarted, until the spec ends.
+func removeLivenessProbe(ctx context.Context) {
+	GinkgoHelper()
+	DeferCleanup(func(ctx SpecContext) { configureKick(ctx, "replicas=2") }) // Any upgrade restores the probe.
+	kubectl(ctx, "patch", "deployment", release, "--namespace", kickNamespace, "--type=json",
+		`--patch=[{"op": "remove", "path": "/spec/template/spec/containers/0/livenessProbe"}]`)
+	kubectl(ctx, "rollout", "status", "deployment", release, "--namespace", kickNamespace)
+	Eventually(func() int { return len(kickPods(kickNamespace)) }).WithContext(ctx).Should(Equal(2))
+}
+
 var _ = Describe("The guard webhook", func() {
 	It("is not asked about anything but restarts", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
@@ -72,6 +82,7 @@ var _ = Describe("The guard webhook", func() {
 	}, NodeTimeout(pollTimeout*3))
 
 	It("does not block scaling while it hangs", longSpec, func(ctx SpecContext) {
+		removeLivenessProbe(ctx)
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, selectAllPolicy(namespace), w)
@@ -81,7 +92,7 @@ var _ = Describe("The guard webhook", func() {
 		running := kickPods(kickNamespace)
 		for _, process := range running {
 			Expect(process.Pause()).To(Succeed())
-			DeferCleanup(func() { _ = process.Resume() }) // It is gone if its liveness probe has failed for long.
+			DeferCleanup(func() { _ = process.Resume() })
 		}
 		hanging := scaled(ctx, w, shortOrFull(200, 1000))
 		Expect(guardCalls(ctx)).To(Equal(asked))
