@@ -58,8 +58,13 @@ func (c copies) adopt(t *testing.T, web *appsv1.Deployment) error {
 	return err
 }
 
+// changeCopy writes a value that no other test uses. A failed trial outlives its namespace and its policy, and would block the same value.
+func (c copies) changeCopy(ctx context.Context, namespace string, round int) error {
+	return rewrite(ctx, namespace, "db", fmt.Sprintf("value %d of %s", round, c.first))
+}
+
 func (c copies) change(ctx context.Context, round int) error {
-	return errors.Join(changeSource(ctx, c.first, round), changeSource(ctx, c.second, round))
+	return errors.Join(c.changeCopy(ctx, c.first, round), c.changeCopy(ctx, c.second, round))
 }
 
 // failed returns an error unless the canary has failed with the last change.
@@ -139,12 +144,12 @@ func TestANewLeaderKnowsASharedCanaryThatHasFailed(t *testing.T) {
 	old := q.leader(t, nil)
 	c := copies{newNamespace(t), newNamespace(t)}
 	web := failing(c.first)
-	must(t, errors.Join(c.adopt(t, web), changeSource(ctx, c.first, 1)))
+	must(t, errors.Join(c.adopt(t, web), c.changeCopy(ctx, c.first, 1)))
 	eventually(t, func() error { return c.failed(ctx) })
 
 	q.fail(old, true)
 	old.Kill()
-	must(t, changeSource(ctx, c.second, 1))
+	must(t, c.changeCopy(ctx, c.second, 1))
 	q.leader(t, old)
 	eventually(t, func() error { return c.stopped(ctx) })
 
@@ -197,6 +202,6 @@ func TestAFollowerDoesNotWaitForACopyThatIsNoLongerUsed(t *testing.T) {
 		}
 		return nil
 	})
-	must(t, errors.Join(changeSource(ctx, c.first, 1), changeSource(ctx, c.second, 2)))
+	must(t, errors.Join(c.changeCopy(ctx, c.first, 1), c.changeCopy(ctx, c.second, 2)))
 	eventually(t, func() error { return settled(ctx, c.second, "other", "db", v1alpha1.PhaseSucceeded) })
 }
