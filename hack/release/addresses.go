@@ -81,7 +81,11 @@ func (r *release) renameInChart() error {
 	if err != nil {
 		return err
 	}
-	names := strings.NewReplacer(upstream, r.addresses.home(), r.imageInSources, cmp.Or(r.addresses.image, r.imageInSources))
+	names := strings.NewReplacer(
+		upstream, r.addresses.home(),
+		r.imageInSources, cmp.Or(r.addresses.image, r.imageInSources),
+		"](../../", "]("+r.addresses.home()+"/blob/"+r.version+"/", // The README's links to the manual.
+	)
 	var entries []entry
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		entries = append(entries, entry{file, readable, []byte(names.Replace(string(files[file].content)))})

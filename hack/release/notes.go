@@ -13,9 +13,13 @@ const notesFile = "release-notes.md"
 // notes takes the chart, its version, the home and the tag.
 const notes = `## Install the chart
 
-KICK needs Kubernetes 1.30 or newer. If it is installed already, follow the [upgrade steps](%[3]s/blob/%[4]s/docs/operations.md#upgrading).
+KICK needs Kubernetes 1.30 or newer. You can [verify the signatures](%[3]s/blob/%[4]s/docs/releases.md#verify-a-release) first.
 
     helm install kick oci://%[1]s --version %[2]s --namespace kick-system --create-namespace --wait
+
+If KICK is installed already, download the chart, and follow the [upgrade steps](%[3]s/blob/%[4]s/docs/operations.md#upgrading):
+
+    helm pull oci://%[1]s --version %[2]s
 
 ## Install the plugin
 
@@ -29,7 +33,12 @@ On Linux or macOS:
 
 On Windows, unpack the archive for your platform into a folder on your PATH.
 
-Then write [a first policy](%[3]s/blob/%[4]s/docs/quickstart.md#3-a-policy).
+## Try it
+
+Create the example workloads, and continue with [a first policy](%[3]s/blob/%[4]s/docs/quickstart.md#3-a-policy):
+
+    kubectl apply -f %[3]s/raw/%[4]s/docs/examples/shop.yaml
+    kubectl rollout status deployment -n shop
 `
 
 func (r *release) writeNotes(context.Context) error {

@@ -22,11 +22,22 @@ func TestTheNotesOfAForkInstallItsOwnChartAndPlugin(t *testing.T) {
 	text := strings.ReplaceAll(read(r.path(notesFile)), "$platform", "linux_arm64")
 	for _, want := range []string{
 		"oci://ghcr.io/acme/kick/charts/kick --version 1.2.3 ",
+		"helm pull oci://ghcr.io/acme/kick/charts/kick --version 1.2.3\n",
+		"kubectl apply -f https://github.com/acme/kick/raw/v1.2.3/docs/examples/shop.yaml",
 		"https://github.com/acme/kick/releases/download/v1.2.3/" + r.pluginArchive(binary{pluginCommand, platform{"linux", "arm64"}}),
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the notes lack %s:\n%s", want, text)
 		}
+	}
+}
+
+func TestThePackagedChartLinksToTheManualOfItsRelease(t *testing.T) {
+	r := forked(t, "")
+	readme := string(must(unpackFile(r.path(r.chartArchive)))["kick/README.md"].content)
+	want := "](https://github.com/some-one/fork/blob/" + r.version + "/docs/installation.md)"
+	if !strings.Contains(readme, want) || strings.Contains(readme, "](../") {
+		t.Errorf("want %s, and no link into the checkout:\n%s", want, readme)
 	}
 }
 
