@@ -200,6 +200,6 @@ func (s *scenario) waitFails(workload string) (message string) {
 		message, err = s.kick("wait", workload, "--timeout=5s")
 		s.Expect(err).To(HaveOccurred(), message)
 		return message
-	}).ShouldNot(ContainSubstring("before the first check finished"))
+	}).ShouldNot(MatchRegexp("before the first check finished|to read the last writes|context deadline exceeded"))
 	return message
 }
