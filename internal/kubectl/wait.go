@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -58,7 +59,7 @@ func newWait(p *plugin) *cobra.Command {
 			if options.forSource(arguments) {
 				return waitForSource(ctx, s, options, arguments)
 			}
-			return waitForWorkloads(ctx, s, options, arguments)
+			return withStopReason(ctx, waitForWorkloads(ctx, s, options, arguments))
 		}),
 	}
 	flags := cmd.Flags()
@@ -132,6 +133,14 @@ func (o waitOptions) resolve(now time.Time) (wait.Options, error) {
 		StartedAt: now, Since: since, Keys: o.keys, Strict: o.strict,
 		Unrelated: o.values.unrelated, StateFile: o.values.state, NamespacesChosen: o.namespaces.chosen(),
 	}, err
+}
+
+// withStopReason explains the error of a read that --timeout or an interrupt has cut off.
+func withStopReason(ctx context.Context, err error) error {
+	if ctx.Err() == nil || !errors.Is(err, context.Cause(ctx)) {
+		return err
+	}
+	return fmt.Errorf("%s waiting for the API server: %w", session.StopReason(ctx), err)
 }
 
 func waitForWorkloads(ctx context.Context, s *session.Session, options waitOptions, arguments []string) error {
