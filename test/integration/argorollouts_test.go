@@ -162,7 +162,7 @@ func itSkipsTheReferencedDeployment() {
 		create(ctx, argoRolloutPolicy(namespace))
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, r.Rollout)
 		rewrite(ctx, source, "2")
-		waitFails(ctx, d, "--timeout=2s")
+		keepsWaiting(ctx, waitOn(d), "restarting|Executing")
 		r.restartsOnce(ctx)
 		waitSucceeds(ctx, d)
 		Expect(argo.Spec(r.Rollout)).NotTo(HaveKey("template"))

@@ -131,7 +131,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		stopped := existingRequest(ctx, web)
 		Expect(meta.IsStatusConditionTrue(stopped.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("vault: stale"), ContainSubstring("is stalled (VersionsKeep")))
-		Expect(waitFails(ctx, web, "--timeout", "2s")).To(ContainSubstring("timed out waiting"))
+		keepsWaiting(ctx, waitOn(web), "kubectl kick restart still works")
 		expectRestarts(ctx, 2, web)
 		requestManualRestart(ctx, web, false)
 		succeededTimes(ctx, 3, web)

@@ -10,6 +10,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -54,7 +55,12 @@ func scaled(ctx context.Context, w client.Object, times int) string {
 // removeLivenessProbe lets KICK's replicas hang without being restarted, until the spec ends.
 func removeLivenessProbe(ctx context.Context) {
 	GinkgoHelper()
-	DeferCleanup(func(ctx SpecContext) { configureKick(ctx, "replicas=2") }) // Any upgrade restores the probe.
+	DeferCleanup(func(ctx SpecContext) {
+		configureKick(ctx, "replicas=2")
+		manager := &appsv1.Deployment{ObjectMeta: metadata(kickNamespace, release)}
+		refresh(ctx, manager)
+		Expect(manager.Spec.Template.Spec.Containers[0].LivenessProbe).NotTo(BeNil(), "any upgrade should restore the probe")
+	})
 	kubectl(ctx, "patch", "deployment", release, "--namespace", kickNamespace, "--type=json",
 		`--patch=[{"op": "remove", "path": "/spec/template/spec/containers/0/livenessProbe"}]`)
 	kubectl(ctx, "rollout", "status", "deployment", release, "--namespace", kickNamespace)

@@ -89,7 +89,7 @@ var _ = Describe("When KICK cannot do its work", func() {
 				To(And(ContainSubstring("is not being processed by KICK"), ContainSubstring(cause)))
 			Expect(pluginFails(ctx, "doctor")).To(ContainSubstring(cause))
 			editor := bindUserRole(ctx, namespace, "editor", "edit")
-			Expect(waitFails(ctx, w, append(editor, "--timeout=2s")...)).To(ContainSubstring("KICK cannot"))
+			keepsWaiting(ctx, waitOn(w, editor...), "KICK cannot", "waiting for KICK to")
 			Expect(stderrOf(ctx, append(editor, "scan", "--namespaces", namespace)...)).To(ContainSubstring("KICK cannot"))
 			Expect(pluginFails(ctx, append(editor, "doctor", "-n", namespace)...)).To(ContainSubstring("KICK cannot"))
 			Expect(pluginOutput(ctx, "status", "-n", namespace, "-o", "json")).To(ContainSubstring(cause))

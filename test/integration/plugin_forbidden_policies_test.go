@@ -101,9 +101,7 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 			out, _, _ := kick(ctx, append([]string{"explain", "deploy/web"}, user...)...)
 			return out
 		}).WithContext(ctx).Should(And(ContainSubstring("cannot be verified"), Not(ContainSubstring("without the ledger"))))
-		_, stderr, err := kick(ctx, append([]string{"wait", "deploy/web", "--timeout", "3s"}, user...)...)
-		Expect(err).To(HaveOccurred())
-		Expect(stderr).To(ContainSubstring("timed out"))
+		keepsWaiting(ctx, append([]string{"wait", "deploy/web"}, user...), v1alpha1.ReasonOutsideSchedule)
 
 		change(ctx, wider, func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Schedule = windows() })
 		Expect(pluginOutput(ctx, append([]string{"wait", "deploy/web", "--timeout", pollTimeout.String()}, user...)...)).To(

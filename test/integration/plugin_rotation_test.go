@@ -4,8 +4,6 @@ package integration
 
 import (
 	"context"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -29,10 +27,7 @@ type pluginProcess struct {
 
 func startPlugin(ctx context.Context, arguments ...string) pluginProcess {
 	GinkgoHelper()
-	plugin, err := filepath.Abs("../../bin/kubectl-kick")
-	Expect(err).NotTo(HaveOccurred())
-	command := exec.CommandContext(ctx, plugin, arguments...)
-	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + GinkgoT().TempDir()}
+	command := pluginCommand(ctx, GinkgoT().TempDir(), arguments...)
 	output := gbytes.NewBuffer()
 	session, err := gexec.Start(command, output, output)
 	Expect(err).NotTo(HaveOccurred())

@@ -195,7 +195,7 @@ var _ = Describe("kubectl kick scan", func() {
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		Expect(scanned(ctx, "scan", "-n", namespace)).To(HaveKeyWithValue("secret/db deployment/web", scan.Old))
 		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Stale"`))
-		Expect(pluginFails(ctx, "wait", "secret/db", "-n", namespace, "--timeout", "3s")).To(ContainSubstring("timed out"))
+		keepsWaiting(ctx, []string{"wait", "secret/db", "-n", namespace}, "deployment/web has the old value")
 
 		rewrite(ctx, source, "2")
 		agreeOnFresh(expecting("2")) // Only the value shows that the revert is intended.
@@ -306,6 +306,10 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		defer server.Close()
 		Expect(pluginFails(ctx, "wait", "secret/db", "-n", "shop", "--timeout", "2s", "--kubeconfig", os.DevNull, "--server", server.URL)).
 			To(Equal("error: timed out waiting for secret/db\n"))
+		for _, workloads := range []string{"deployment/web", "--selector=team=shop"} {
+			Expect(pluginFails(ctx, "wait", workloads, "-n", "shop", "--timeout", "1s", "--kubeconfig", os.DevNull, "--server", server.URL)).
+				To(HavePrefix("error: timed out waiting for the API server: "))
+		}
 	}, NodeTimeout(pollTimeout))
 
 	It("ends when the source and its last consumer are deleted", func(ctx SpecContext) {

@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,20 +28,37 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/pluginwait"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// kick runs the plugin as a user does.
-func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err error) {
+// pluginCommand prepares the plugin as a user runs it.
+func pluginCommand(ctx context.Context, home string, arguments ...string) *exec.Cmd {
 	GinkgoHelper()
 	plugin, err := filepath.Abs("../../bin/kubectl-kick")
 	Expect(err).NotTo(HaveOccurred())
 	Expect(plugin).To(BeAnExistingFile(), "run `make build`")
+	command := exec.CommandContext(ctx, plugin, arguments...)
+	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + home, "PATH=" + os.Getenv("PATH")}
+	return command
+}
+
+// keepsWaiting runs the plugin until its output has matched the patterns, and expects it to be waiting still.
+func keepsWaiting(ctx context.Context, arguments []string, patterns ...string) (stdout, stderr string) {
+	GinkgoHelper()
+	plugin := pluginCommand(ctx, GinkgoT().TempDir(), append(slices.Clone(arguments), "--timeout", pollTimeout.String())...)
+	stdout, stderr, err := pluginwait.Interrupt(plugin, patterns...)
+	Expect(err).NotTo(HaveOccurred())
+	return stdout, stderr
+}
+
+// kick runs the plugin to its end.
+func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err error) {
+	GinkgoHelper()
 	home, err := os.MkdirTemp("", "kick-home") // Cleanups run the plugin too, and Ginkgo exits if one of them calls TempDir.
 	Expect(err).NotTo(HaveOccurred())
 	defer func() { Expect(os.RemoveAll(home)).To(Succeed()) }()
-	command := exec.CommandContext(ctx, plugin, arguments...)
-	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + home, "PATH=" + os.Getenv("PATH")}
+	command := pluginCommand(ctx, home, arguments...)
 	var out, errOutput bytes.Buffer
 	command.Stdout = &out
 	command.Stderr = &errOutput

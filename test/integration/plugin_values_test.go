@@ -39,10 +39,23 @@ func uriWith(password string) []byte {
 	return []byte("postgres://" + url.UserPassword("app", password).String() + "@db/shop")
 }
 
-// resultOf runs a wait for secret/db at the highest verbosity, and returns its JSON. Only Verified may exit with 0.
+// verboseWait returns the arguments of a wait for secret/db at the highest verbosity.
+func verboseWait(namespace string, flags []string) []string {
+	return append([]string{"wait", "secret/db", "-n", namespace, "--strict", "-v=10", "-o=json"}, flags...)
+}
+
+// staysPending expects a verboseWait to keep waiting for a cause.
+func staysPending(ctx context.Context, cause, namespace string, flags ...string) {
+	GinkgoHelper()
+	stdout, stderr := keepsWaiting(ctx, verboseWait(namespace, flags), cause)
+	Expect(stdout).To(And(ContainSubstring(`"result": "Interrupted"`), ContainSubstring(cause)))
+	Expect(stdout + stderr).NotTo(ContainSubstring("ssw0rd"))
+}
+
+// resultOf runs a verboseWait, and returns the result in its JSON. Only Verified may exit with 0.
 func resultOf(ctx context.Context, namespace string, flags ...string) (result string) {
 	GinkgoHelper()
-	stdout, stderr, err := kick(ctx, append([]string{"wait", "secret/db", "-n", namespace, "--strict", "-v=10", "-o=json"}, flags...)...)
+	stdout, stderr, err := kick(ctx, verboseWait(namespace, flags)...)
 	var outcome struct{ Result string }
 	Expect(json.Unmarshal([]byte(stdout), &outcome)).To(Succeed(), stderr)
 	Expect(err == nil).To(Equal(outcome.Result == "Verified"), stdout)
@@ -70,7 +83,7 @@ func replacePods(ctx context.Context, w client.Object) {
 }
 
 var _ = Describe("A wait before a revocation", coreSpec, func() {
-	const soon = "--timeout=3s"
+	const oldPods, otherValue = "may have an old value", "does not have the expected value"
 
 	It("counts the keys that changed together with a named key, as does restart", func(ctx SpecContext) {
 		source := secret(newNamespace(ctx), "db", oldPassword)
@@ -82,8 +95,9 @@ var _ = Describe("A wait before a revocation", coreSpec, func() {
 			s.Data = map[string][]byte{"key": []byte(newPassword), "uri": uriWith(newPassword)}
 		})
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
-		Expect(resultOf(ctx, source.Namespace, append(byTime, soon)...)).To(Equal("TimedOut"))
-		Expect(resultOf(ctx, source.Namespace, expecting(newPassword), soon)).To(Equal("TimedOut"))
+		Expect(resultOf(ctx, source.Namespace, append(byTime, "--timeout=1s")...)).To(Equal("TimedOut"))
+		staysPending(ctx, oldPods, source.Namespace, byTime...)
+		staysPending(ctx, oldPods, source.Namespace, expecting(newPassword))
 
 		pluginOutput(ctx, "restart", "secret/db", "-n", source.Namespace, "--key=key", "--override", "--wait")
 		expectRestarts(ctx, 1, web)
@@ -102,7 +116,7 @@ var _ = Describe("A wait before a revocation", coreSpec, func() {
 		rewrite(ctx, source, "old")
 		Expect(byValue.exits(ctx, 1)).To(ContainSubstring("has lost it: do not revoke"))
 		Expect(resultOf(ctx, source.Namespace, "--key=key", retry)).To(Equal("RolledBack"))
-		Expect(resultOf(ctx, source.Namespace, expecting(newPassword), soon)).To(Equal("TimedOut"))
+		staysPending(ctx, otherValue, source.Namespace, expecting(newPassword))
 		Expect(pluginOutput(ctx, "wait", "secret/db", "-n", source.Namespace, retry, "-o=json")).To(ContainSubstring(`"caveats"`))
 	}, NodeTimeout(pollTimeout*2))
 
@@ -119,10 +133,10 @@ var _ = Describe("A wait before a revocation", coreSpec, func() {
 		rewrite(ctx, source, oldPassword)
 		replacePods(ctx, web)
 		Expect(resultOf(ctx, source.Namespace, since)).To(Equal("CannotVerify"))
-		Expect(resultOf(ctx, source.Namespace, expecting(newPassword), soon)).To(Equal("TimedOut"))
+		staysPending(ctx, otherValue, source.Namespace, expecting(newPassword))
 
 		rewrite(ctx, source, newPassword)
-		Expect(resultOf(ctx, source.Namespace, expecting(newPassword), soon)).To(Equal("TimedOut"))
+		staysPending(ctx, oldPods, source.Namespace, expecting(newPassword))
 		replacePods(ctx, web)
 		Expect(resultOf(ctx, source.Namespace, expecting(newPassword))).To(Equal("Verified"))
 	},
@@ -164,7 +178,7 @@ var _ = Describe("A wait before a revocation", coreSpec, func() {
 		expectRestarts(ctx, 1, web)
 		rewrite(ctx, source, oldPassword)
 		Expect(resultOf(ctx, source.Namespace)).To(Equal("CannotVerify"))
-		Expect(resultOf(ctx, source.Namespace, expecting(newPassword), soon)).To(Equal("TimedOut"))
+		staysPending(ctx, otherValue, source.Namespace, expecting(newPassword))
 	}, NodeTimeout(pollTimeout*2))
 
 	It("refuses at once what cannot succeed, and shows no value", func(ctx SpecContext) {
@@ -187,7 +201,7 @@ var _ = Describe("A wait before a revocation", coreSpec, func() {
 		podsStarted(ctx, source.Namespace, 1)
 		Expect(resultOf(ctx, source.Namespace, expecting(newPassword))).To(Equal("Verified"))
 		setKey(ctx, source, "uri", nil)
-		Expect(resultOf(ctx, source.Namespace, expecting(newPassword), soon)).To(Equal("TimedOut"))
+		staysPending(ctx, oldPods, source.Namespace, expecting(newPassword))
 	}, NodeTimeout(pollTimeout))
 
 	It("waits for a ConfigMap by value", func(ctx SpecContext) {

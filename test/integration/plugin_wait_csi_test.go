@@ -54,7 +54,7 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 		since := thisSecond() // The store changes, and the driver does not poll, or its provider fails.
 		Expect(pluginOutput(ctx, strict...)).To(And(ContainSubstring("the files that the CSI driver last fetched"), Not(ContainSubstring("every change made"))))
 		for _, at := range []string{since, "1h"} {
-			Expect(waitFails(ctx, web, "--changed-since", at, "--timeout=3s")).To(ContainSubstring("kubectl kick restart deployment/web"))
+			keepsWaiting(ctx, waitOn(web, "--changed-since", at), "kubectl kick restart deployment/web")
 		}
 
 		By("accepting a rotation")

@@ -5,6 +5,7 @@ package integration
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -25,10 +26,15 @@ func waitSucceeds(ctx context.Context, w client.Object) {
 		ContainSubstring("have every change made before"))
 }
 
+// waitOn returns the arguments of kubectl kick wait for a workload.
+func waitOn(w client.Object, flags ...string) []string {
+	return append([]string{"wait", kubectlName(w), "-n", w.GetNamespace()}, flags...)
+}
+
 // waitFails runs kubectl kick wait, which has to fail.
 func waitFails(ctx context.Context, w client.Object, arguments ...string) string {
 	GinkgoHelper()
-	out, stderr, err := kick(ctx, append([]string{"wait", kubectlName(w), "-n", w.GetNamespace()}, arguments...)...)
+	out, stderr, err := kick(ctx, waitOn(w, arguments...)...)
 	Expect(err).To(HaveOccurred(), out)
 	return stderr
 }
@@ -99,8 +105,8 @@ var _ = Describe("kubectl kick wait", func() {
 		live(ctx, web)
 
 		By("naming the copy that has not changed")
-		_, stderr, err = kick(ctx, "wait", "-A", "-l", "team="+namespace, "--changed-since", since, "--timeout=5s")
-		Expect(err).To(HaveOccurred())
+		_, stderr = keepsWaiting(ctx, []string{"wait", "-A", "-l", "team=" + namespace, "--changed-since", since},
+			"have every change", "no source that KICK follows has changed")
 		Expect(stderr).To(And(MatchRegexp(other+".*no source that KICK follows has changed"), Not(ContainSubstring(namespace+";"))))
 		Expect(pluginOutput(ctx, "wait", "-A", "-l", "team="+namespace)).To(And(ContainSubstring(namespace), ContainSubstring(other)))
 	}, NodeTimeout(pollTimeout*3))
@@ -112,7 +118,7 @@ var _ = Describe("kubectl kick wait", func() {
 		idle.Spec.Replicas = new(int32(0))
 		create(ctx, idle)
 		for _, user := range [][]string{nil, bindUserRole(ctx, namespace, "pipeline", "kick-restart")} {
-			Expect(waitFails(ctx, idle, append(user, "--timeout=3s")...)).To(ContainSubstring("cannot start without secret/absent"))
+			keepsWaiting(ctx, waitOn(idle, user...), "cannot start without secret/absent")
 		}
 		rewrite(ctx, source, "2")
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, web)
@@ -144,7 +150,9 @@ var _ = Describe("kubectl kick wait", func() {
 		}).WithContext(ctx).ShouldNot(BeEmpty())
 		nextSecond()
 		rewrite(ctx, source, "2")
-		Expect(waitFails(ctx, w, "--timeout", "15s")).To(And(ContainSubstring("timed out waiting"), ContainSubstring(opens)))
+		_, lastState := keepsWaiting(ctx, waitOn(w), regexp.QuoteMeta(opens))
+		Expect(lastState).To(ContainSubstring(opens))
+		Expect(waitFails(ctx, w, "--timeout=1s")).To(ContainSubstring("timed out waiting"))
 		expectRestarts(ctx, 0, w)
 
 		By("failing with the restart")

@@ -194,6 +194,6 @@ spec: {policyName: not-bert, validationActions: [Deny]}
 		rolloutRestart(ctx, w)
 		expectRestarts(ctx, 1, w)
 		Expect(redirectedUser(ctx, w)).To(BeEmpty())
-		Expect(waitFails(ctx, w, append(pipeline, "--timeout", "15s")...)).To(ContainSubstring("KICK does not answer"))
+		keepsWaiting(ctx, waitOn(w, pipeline...), "KICK does not answer")
 	}, NodeTimeout(pollTimeout*3))
 })

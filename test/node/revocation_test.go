@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/test/internal/pluginwait"
 	"github.com/kick-dev/kick/test/node/internal/truth"
 )
 
@@ -53,8 +54,10 @@ var _ = Describe("A password", func() {
 		Expect(usersOfOldPassword()).To(ConsistOf("export", "legacy"))
 		Expect(s.kick("scan")).To(And(MatchRegexp(`job/export +1/1 +old +nothing`), MatchRegexp(`deployment/legacy +1/1 +old +nothing`),
 			ContainSubstring("2 may have an old value")))
-		_, err := s.kick("wait", "secret/"+sourceName, "--timeout", "10s")
-		Expect(err).To(MatchError(And(MatchRegexp(`job/export.*nothing will restart it`), MatchRegexp(`legacy.*nothing will restart it`))))
+		wait := node.ClientCommand(ctx, releasedPlugin(), "wait", "secret/"+sourceName, "--namespace", s.namespace, "--timeout", "3m")
+		_, stderr, err := pluginwait.Interrupt(wait, "job/export", "deployment/legacy")
+		Expect(err).NotTo(HaveOccurred())
+		Expect(stderr).To(And(MatchRegexp(`job/export.*nothing will restart it`), MatchRegexp(`legacy.*nothing will restart it`)))
 
 		Expect(k8s.Delete(ctx, export, client.PropagationPolicy(metav1.DeletePropagationBackground))).To(Succeed())
 		Expect(node.Client(ctx, node.Binaries().Kubectl, "rollout", "restart", "deployment/legacy", "-n", s.namespace)).Error().To(Succeed())

@@ -106,8 +106,10 @@ func (s *scenario) send(signal truth.Signal) {
 
 // kick runs the release's plugin.
 func (s *scenario) kick(arguments ...string) (string, error) {
-	return node.Client(s.ctx, released("kubectl-kick_linux_*[0-9]"), append(arguments, "--namespace", s.namespace)...)
+	return node.Client(s.ctx, releasedPlugin(), append(arguments, "--namespace", s.namespace)...)
 }
+
+func releasedPlugin() string { return released("kubectl-kick_linux_*[0-9]") }
 
 // describeFailure shows what the containers read, and what the cluster reports.
 func (s *scenario) describeFailure(ctx context.Context) {

@@ -104,7 +104,7 @@ func TestArgoIsKnownToThePlugin(t *testing.T) {
 	s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime)
 	s.Expect(s.kick("status")).To(And(ContainSubstring(web), ContainSubstring("Downtime"), ContainSubstring("secret/db")))
 	s.Expect(s.kick("explain", web)).To(And(ContainSubstring("db"), ContainSubstring("downtime")))
-	s.Expect(s.waitFails(web)).To(MatchRegexp(`(?i)downtime`))
+	s.keepsWaiting(web, v1alpha1.ReasonDowntime)
 
 	s.patch(s.policy(), `{"spec":{"restart":{"downtime":"Accept"}}}`)
 	s.waitSucceeds(web)

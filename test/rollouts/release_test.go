@@ -45,7 +45,7 @@ func (s *scenario) promote(r *argo.Rollout) {
 func (s *scenario) expectOldPodsKept(r *argo.Rollout, old []corev1.Pod, reason string) {
 	s.t.Helper()
 	s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, reason)
-	s.Expect(s.waitFails(web)).To(ContainSubstring("is part of the Rollout's release"))
+	s.keepsWaiting(web, "is part of the Rollout's release")
 	s.Expect(s.kick("explain", web)).To(And(ContainSubstring(": stale"), ContainSubstring("is part of the Rollout's release")))
 	s.Expect(s.writes()).To(BeEmpty())
 	s.Expect(s.evicted()).To(BeEmpty())

@@ -109,7 +109,7 @@ func TestArgoBlueGreenIsNotDoneWhileAnOldPodShutsDown(t *testing.T) {
 	s.status(r, "restartedAt", argo.Field(r, "spec", "restartAt"))
 	s.Eventually(func() []corev1.Pod { return slices.DeleteFunc(s.pods(r), argo.Serves) }).Should(ConsistOf(HaveField("UID", last.UID)))
 	s.status(r, "phase", "Healthy")
-	s.waitFails(web)
+	s.keepsWaiting(web, "restarting|Executing")
 	s.barrier()
 	s.Expect(s.request(web)).To(HaveField("Status.Phase", v1alpha1.PhaseExecuting))
 
@@ -141,7 +141,7 @@ func TestArgoFailsWhileTheFirstNewPodCrashes(t *testing.T) {
 
 	s.rewrite("db")
 	s.Expect(s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked)).To(ContainSubstring(crashing.Name))
-	s.Expect(s.waitFails(web)).To(ContainSubstring(crashing.Name))
+	s.keepsWaiting(web, crashing.Name)
 	s.Expect(s.evicted()).To(HaveLen(1))
 
 	s.patch(policy, `{"spec":{"restart":{"rolloutDeadline":"10m"}}}`)

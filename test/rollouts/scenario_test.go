@@ -24,6 +24,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/internal/argo"
+	"github.com/kick-dev/kick/test/internal/pluginwait"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -175,11 +176,15 @@ func (s *scenario) writes() []string {
 	return slices.DeleteFunc(writes, func(write string) bool { return strings.Contains(write, "/barrier-") })
 }
 
-// kick runs the plugin, and returns all that it printed.
-func (s *scenario) kick(arguments ...string) (string, error) {
+func (s *scenario) plugin(arguments ...string) *exec.Cmd {
 	command := exec.CommandContext(s.t.Context(), "../../bin/kubectl-kick", append(arguments, "--namespace", s.namespace)...)
 	command.Env = []string{"KUBECONFIG=" + bed.Kubeconfig(), "HOME=" + s.t.TempDir(), "PATH=" + os.Getenv("PATH")}
-	output, err := command.CombinedOutput()
+	return command
+}
+
+// kick runs the plugin, and returns all that it printed.
+func (s *scenario) kick(arguments ...string) (string, error) {
+	output, err := s.plugin(arguments...).CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%w: %s", err, output)
 	}
@@ -192,14 +197,18 @@ func (s *scenario) waitSucceeds(workload string) {
 	s.Expect(s.kick("wait", workload, "--timeout", pollTimeout.String())).To(ContainSubstring("have every change"))
 }
 
-// waitFails runs kubectl kick wait for a moment, and returns its error output. On a busy machine the first moment may be too short.
-func (s *scenario) waitFails(workload string) (message string) {
+// waitFails runs a kubectl kick wait that has to fail by itself, and returns its output.
+func (s *scenario) waitFails(workload string) string {
 	s.t.Helper()
-	s.Eventually(func() string {
-		var err error
-		message, err = s.kick("wait", workload, "--timeout=5s")
-		s.Expect(err).To(HaveOccurred(), message)
-		return message
-	}).ShouldNot(MatchRegexp("before the first check finished|to read the last writes|context deadline exceeded"))
-	return message
+	output, err := s.kick("wait", workload, "--timeout", pollTimeout.String())
+	s.Expect(err).To(HaveOccurred(), output)
+	s.Expect(output).NotTo(ContainSubstring("timed out"))
+	return output
+}
+
+// keepsWaiting runs kubectl kick wait until its output matches a pattern, and expects it to be waiting still.
+func (s *scenario) keepsWaiting(workload, pattern string) {
+	s.t.Helper()
+	_, _, err := pluginwait.Interrupt(s.plugin("wait", workload, "--timeout", pollTimeout.String()), pattern)
+	s.Expect(err).NotTo(HaveOccurred())
 }

@@ -45,7 +45,7 @@ func TestArgoRestartsByWorkloadRefAndWritesNoTemplate(t *testing.T) {
 	before := s.release(r)
 
 	s.rewrite("db")
-	s.waitFails("deployment/base")
+	s.keepsWaiting("deployment/base", "restarting|Executing")
 	s.templateOnly()
 	s.succeedsAsPodsStart(web, r)
 	s.restartsOnce(r, old)

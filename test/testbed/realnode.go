@@ -183,7 +183,12 @@ func (n *RealNode) RESTConfig() (*rest.Config, error) {
 
 // Client runs a program of the machine with the administrator's kubeconfig, and returns its output.
 func (n *RealNode) Client(ctx context.Context, path string, arguments ...string) (string, error) {
-	return run(client.Command(ctx, n.dir, path, arguments...))
+	return run(n.ClientCommand(ctx, path, arguments...))
+}
+
+// ClientCommand prepares the command that Client runs.
+func (n *RealNode) ClientCommand(ctx context.Context, path string, arguments ...string) *exec.Cmd {
+	return client.Command(ctx, n.dir, path, arguments...)
 }
 
 // Binaries returns the testbed's executables.
