@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // write updates the Secret in the name of a field manager.
@@ -131,6 +132,7 @@ func TestTheConsumersOfAChangeThatAFormerLeaderRecordedAreQueued(t *testing.T) {
 }
 
 func TestAFloodOfMetadataCostsAboutAReadASecond(t *testing.T) {
+	skip.IfShort(t)
 	const every = 20 * time.Millisecond
 	// Helm owns the content, so managedFields cannot tell its heartbeats from a change.
 	for manager, maxDelay := range map[string]time.Duration{"elector": every, "helm": time.Second + every} {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // guardWithManyPolicies returns the webhook for a cache with a number of policies, each with a number of values in its selector.
@@ -49,6 +50,7 @@ func guardWithManyPolicies(t *testing.T, policies, values int) *guard {
 }
 
 func TestTheGuardParsesNothingThatANamespaceStores(t *testing.T) {
+	skip.IfShort(t)
 	request := update(t, deploymentWithStamp(nil), deploymentWithStamp(new(noon.Format(time.RFC3339))))
 	// Other goroutines only add to a count, and so does the race detector, which empties pools at random. So the lowest count is the true one.
 	allocations := func(g *guard) float64 {

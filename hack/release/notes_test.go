@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 func fork(t *testing.T) *release {
@@ -43,6 +45,7 @@ func TestThePackagedChartLinksToTheManualOfItsRelease(t *testing.T) {
 
 // The linker ignores a variable that does not exist.
 func TestThePluginOfAForkLinksToItsOwnManual(t *testing.T) {
+	skip.IfShort(t)
 	help := must(command(t.Context(), nil, "go", "-C", checkout, "run", "-ldflags", fork(t).linkerFlags(), "./cmd/kubectl-kick", "restart", "--help"))
 	if !strings.Contains(help, "https://github.com/acme/kick/blob/main/docs/") {
 		t.Errorf("the help is:\n%s", help)

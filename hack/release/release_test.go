@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 func TestChartVersionsAreSemantic(t *testing.T) {
@@ -110,6 +112,7 @@ var here = binary{command: "manager", platform: platform{os: "linux", arch: runt
 // sample builds a small release. It fakes the output of Helm and cyclonedx-gomod.
 func sample(t *testing.T, platforms string) *release {
 	t.Helper()
+	skip.IfShort(t)
 	root := t.TempDir()
 	for name, text := range map[string]string{
 		"go.mod": sampleModule, "cmd/manager/main.go": sampleMain, "cmd/kubectl-kick/main.go": sampleMain, "LICENSE": "",

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // withOneBrokenPod restarts a canary, and the last of its new Pods to start has the defect. The scenario's workload is the follower.
@@ -32,6 +33,7 @@ func withOneBrokenPod(t *testing.T, kind v1alpha1.WorkloadKind, flaw defect) (*s
 }
 
 func TestACanaryDoesNotPassWhileOneOfItsPodsIsBroken(t *testing.T) {
+	skip.IfShort(t)
 	scaleAfter := func(d time.Duration) func(*workload) {
 		return func(w *workload) {
 			w.c.advance(d)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // withCanary returns a scenario with a second, smaller workload, which reads the key a of the Secret db, and the ConfigMap.
@@ -188,6 +189,7 @@ func TestACanaryThatPassesAfterAUsersRestartMayBeScaledToZero(t *testing.T) {
 }
 
 func TestACanaryThatFailsAroundAUsersRestartStaysFailedAtZeroReplicas(t *testing.T) {
+	skip.IfShort(t)
 	for name, tc := range map[string]struct {
 		value         string
 		before, after time.Duration
@@ -333,6 +335,7 @@ func TestACanaryThatIsScaledToZeroAndBackWhileItsPodsTerminateHasToSoak(t *testi
 }
 
 func TestNothingThatAnEditorDoesToAFailedCanaryLetsTheOthersFollow(t *testing.T) {
+	skip.IfShort(t)
 	scaleToZero := func(_ *scenario, small *workload) { small.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 }) }
 	for name, then := range map[string]func(*scenario, *workload){
 		"nothing else":         func(*scenario, *workload) {},

@@ -9,11 +9,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // I2, I4, I6: two managers both believe that they are the leader. Each of their API calls takes a random time, so the calls interleave with
 // each other, with the watches and with the rollout in any order.
 func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
+	skip.IfShort(t)
 	delays := []time.Duration{0, 0, time.Millisecond, 30 * time.Millisecond, 700 * time.Millisecond, 11 * time.Second}
 	for name, tc := range map[string]struct {
 		restarted, crash bool

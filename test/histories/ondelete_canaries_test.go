@@ -6,6 +6,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // withOnDeleteCanary returns a scenario an hour after a change, whose canary waits for somebody to delete its Pods.
@@ -33,6 +34,7 @@ func (s *scenario) expectBlockedBy(canary *workload) {
 
 // With OnDelete, the rollout counts as complete while the old Pods run. That they stay ready says nothing about the change.
 func TestTheSoakOfACanaryWithOnDeleteBeginsWithItsNewPods(t *testing.T) {
+	skip.IfShort(t)
 	for name, tc := range map[string]struct {
 		kind v1alpha1.WorkloadKind
 		soak time.Duration

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 func (s *scenario) setCanarySoak(soak time.Duration) {
@@ -47,6 +48,7 @@ func (s *scenario) deleteTeam1(first *workload) {
 }
 
 func TestAFailedTrialOutlivesItsNamespace(t *testing.T) {
+	skip.IfShort(t)
 	for name, remove := range map[string]func(*scenario, *workload){
 		"deleted": (*scenario).deleteTeam1,
 		"relabeled": func(s *scenario, _ *workload) {
@@ -209,6 +211,7 @@ func TestACanaryThatStopsUsingTheSourceDoesNotFail(t *testing.T) {
 }
 
 func TestAFollowerIsStalledWhileASourceChangesFasterThanTheCanarySoaks(t *testing.T) {
+	skip.IfShort(t)
 	for _, minInterval := range []time.Duration{0, 30 * time.Second} {
 		for words, remedy := range map[string]func(s *scenario, period *time.Duration){
 			"change it less often":       func(_ *scenario, period *time.Duration) { *period = 5 * time.Minute },

@@ -91,7 +91,7 @@ func TestOnlyAnUnavailableAPIServerIsRetried(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(tc.timeout, time.Minute))
 			defer cancel()
-			err = client.RESTClient().Get().AbsPath("/readyz").Do(ctx).Error()
+			err = client.RESTClient().Get().AbsPath("/readyz").MaxRetries(0).Do(ctx).Error()
 			if got := isTransient(err); got != tc.waits {
 				t.Errorf("retried: %t, want %t; the error is %v", got, tc.waits, err)
 			}

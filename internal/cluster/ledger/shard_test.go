@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
+	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 // maxRequest is what etcd accepts by default (--max-request-bytes).
@@ -23,6 +24,7 @@ const maxRequest = 3 << 19
 // Each release of an application replaces a file in its ConfigMap by one of another name: app.<hash>.js. The ledger remembers
 // removed keys, and has to stay below what etcd accepts all the same.
 func TestSourcesWhoseKeysComeAndGoCanBeRecordedForEver(t *testing.T) {
+	skip.IfShort(t)
 	largest := 0
 	limited := func(object client.Object) error {
 		if _, ok := object.(*v1alpha1.KickLedger); !ok {
@@ -92,6 +94,7 @@ func TestSourcesWhoseKeysComeAndGoCanBeRecordedForEver(t *testing.T) {
 
 // A record that moves to another ledger, which cannot be written at first, is neither lost nor there twice.
 func TestARecordThatMovesToAnotherLedgerSurvivesAFailedWrite(t *testing.T) {
+	skip.IfShort(t)
 	refuse := false
 	c := newClient(t, interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {

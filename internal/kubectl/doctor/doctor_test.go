@@ -11,6 +11,7 @@ import (
 	"math/big"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -205,7 +206,7 @@ func (h *fakeCluster) get(
 		}
 		return nil
 	}
-	for _, crd := range crdschema.CRDs() {
+	for _, crd := range installedCRDs() {
 		if crd.Name == key.Name {
 			var err error
 			found.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(&crd)
@@ -217,6 +218,8 @@ func (h *fakeCluster) get(
 	}
 	return apierrors.NewNotFound(schema.GroupResource{}, key.Name)
 }
+
+var installedCRDs = sync.OnceValue(crdschema.CRDs)
 
 func (h *fakeCluster) list(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
 	if err := h.forbidden(kindOf(list)); err != nil {

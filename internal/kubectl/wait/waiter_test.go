@@ -25,7 +25,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
-	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
@@ -45,10 +44,13 @@ func runWait(t *testing.T, objects ...client.Object) (string, error) {
 	objects = append(objects, web, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}})
 	var out bytes.Buffer
 	s := plugintest.NewSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*session.PollInterval/2)
-	defer cancel()
+	rounds := 0
+	stopAfterThreeRounds := func(context.Context, time.Duration) bool {
+		rounds++
+		return rounds < 3
+	}
 	keys := []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}
-	err := ForWorkloads(ctx, s, keys, connection.SingleNamespace("shop"), Options{StartedAt: s.Now()})
+	err := ForWorkloads(t.Context(), s, keys, connection.SingleNamespace("shop"), Options{StartedAt: s.Now(), Sleep: stopAfterThreeRounds})
 	return out.String(), err
 }
 

@@ -1,4 +1,4 @@
-// Package skip ends a test for which the machine lacks something.
+// Package skip ends a test for which the machine lacks something, or the user lacks the time.
 package skip
 
 import (
@@ -13,4 +13,12 @@ func OutsideCI(t testing.TB, reason string) {
 		t.Fatal(reason)
 	}
 	t.Skip(reason)
+}
+
+// IfShort leaves a test that takes seconds out of go test -short.
+func IfShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 }
