@@ -109,7 +109,7 @@ func TestArgoBlueGreenIsNotDoneWhileAnOldPodShutsDown(t *testing.T) {
 	s.status(r, "restartedAt", argo.Field(r, "spec", "restartAt"))
 	s.Eventually(func() []corev1.Pod { return slices.DeleteFunc(s.pods(r), argo.Serves) }).Should(ConsistOf(HaveField("UID", last.UID)))
 	s.status(r, "phase", "Healthy")
-	s.keepsWaiting(web, "restarting|Executing")
+	s.keepsWaiting(web, "old Pods? to .*shut")
 	s.barrier()
 	s.Expect(s.request(web)).To(HaveField("Status.Phase", v1alpha1.PhaseExecuting))
 
