@@ -71,7 +71,7 @@ func stderrOf(ctx context.Context, arguments ...string) string {
 
 var _ = Describe("When KICK cannot do its work", func() {
 	DescribeTable("the workload, the metrics and the plugin show the cause, and KICK catches up",
-		func(ctx SpecContext, cause string, refuse func(context.Context, string) client.Object) {
+		func(ctx SpecContext, cause string, requestExists bool, refuse func(context.Context, string) client.Object) {
 			namespace := newNamespace(ctx)
 			source := secret(namespace, "db", "1")
 			w := deployment(namespace, "web", envFromSecret("db"))
@@ -89,7 +89,11 @@ var _ = Describe("When KICK cannot do its work", func() {
 				To(And(ContainSubstring("is not being processed by KICK"), ContainSubstring(cause)))
 			Expect(pluginFails(ctx, "doctor")).To(ContainSubstring(cause))
 			editor := bindUserRole(ctx, namespace, "editor", "edit")
-			keepsWaiting(ctx, waitOn(w, editor...), "KICK cannot", "waiting for KICK to")
+			if requestExists {
+				keepsWaiting(ctx, waitOn(w, editor...), "KICK cannot", "waiting for KICK to process the change")
+			} else { // An editor asks KICK by a dry run of a request, which the quota refuses too.
+				Expect(waitFails(ctx, w, editor...)).To(ContainSubstring("KICK cannot"))
+			}
 			Expect(stderrOf(ctx, append(editor, "scan", "--namespaces", namespace)...)).To(ContainSubstring("KICK cannot"))
 			Expect(pluginFails(ctx, append(editor, "doctor", "-n", namespace)...)).To(ContainSubstring("KICK cannot"))
 			Expect(pluginOutput(ctx, "status", "-n", namespace, "-o", "json")).To(ContainSubstring(cause))
@@ -105,10 +109,10 @@ var _ = Describe("When KICK cannot do its work", func() {
 			expectRestarts(ctx, 1, w)
 			Eventually(stderrOf).WithContext(ctx).WithArguments("status", "-n", namespace).ShouldNot(ContainSubstring(cause))
 		},
-		Entry("a quota refuses requests", "exceeded quota", func(ctx context.Context, namespace string) client.Object {
+		Entry("a quota refuses requests", "exceeded quota", false, func(ctx context.Context, namespace string) client.Object {
 			return quotaOf(ctx, namespace, "count/kickrequests.kick.dev", 0)
 		}, NodeTimeout(3*pollTimeout)),
-		Entry("a webhook that is down refuses their status", "down.example.com", func(ctx context.Context, namespace string) client.Object {
+		Entry("a webhook that is down refuses their status", "down.example.com", true, func(ctx context.Context, namespace string) client.Object {
 			return webhookThatIsDown(ctx, namespace, "kickrequests/status")
 		}, NodeTimeout(3*pollTimeout)),
 	)

@@ -286,7 +286,7 @@ func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 		return deliveredResult(input, reviewed, w.readStates), nil
 	case delivery == review.Undeliverable:
 		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", w.key.ID(), requestview.StatusLine(input.Request))
-	case status != nil && !status.Phase.Terminal():
+	case status != nil && status.Phase != "" && !status.Phase.Terminal():
 		return checkResult{line: requestview.StatusLine(input.Request), step: requestview.StepLine(input.Request)}, nil
 	case len(reviewed.StaleChanges()) == 0 && len(reviewed.Terminating.Pods) > 0:
 		pods := textutil.Plural(len(reviewed.Terminating.Pods), "old Pod is", "old Pods are")
