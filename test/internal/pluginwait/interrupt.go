@@ -1,5 +1,5 @@
-// Package pluginwait shows that a wait of the plugin does not end by itself. A short --timeout cannot show that, because on a slow machine
-// it expires before the first check.
+// Package pluginwait shows that the plugin is still waiting when it names a cause, and says nothing about later checks. A short --timeout
+// cannot show that, because on a slow machine it expires before the first check.
 package pluginwait
 
 import (
