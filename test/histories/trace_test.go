@@ -160,7 +160,7 @@ func (t *tracer) readinessChanged(p *pod) {
 		delete(t.serving, p)
 	}
 	if p.ready {
-		t.serving[p] = &judge.Serving{From: t.c.now, Reads: readsOf(p)}
+		t.serving[p] = &judge.Serving{Workload: p.w.key.name, From: t.c.now, Reads: readsOf(p)}
 		t.Serving = append(t.Serving, t.serving[p])
 	}
 }
@@ -176,6 +176,7 @@ func (t *tracer) allWithJobs() []judge.Workload { return append(t.all(), t.c.job
 
 func (t *tracer) stateOf(w *workload) judge.Workload {
 	state := judge.Workload{Name: w.key.name, RolledOutAt: latest(w.completedAt, w.replacedAt), Paused: w.spec.paused, OnDelete: w.spec.onDelete}
+	state.WantsPods = w.spec.replicas > 0
 	state.Unsettled = len(w.pods) != int(w.spec.replicas) || countReady(w.pods) < len(w.pods) || slices.ContainsFunc(w.pods, (*pod).outdated)
 	if w.spec.onDelete { // A restart replaces no Pod.
 		state.RolledOutAt = t.c.now

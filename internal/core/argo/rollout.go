@@ -42,6 +42,7 @@ type Spec struct {
 		Canary    *Strategy `json:"canary"`
 		BlueGreen *Strategy `json:"blueGreen"`
 	} `json:"strategy"`
+	MinReadySeconds int32 `json:"minReadySeconds"`
 }
 
 // Template is a Pod template that may be malformed, because the CRD checks neither volumes nor resources.

@@ -26,12 +26,12 @@ var Traits = rollout.Traits{
 	RestartsByEviction: true, SchedulesRestarts: true, ProgressFromPods: true, HasReleases: true, SupportsWorkloadRef: true,
 }
 
-// State returns the state according to the status. The status hasCutoff nothing about Pods: status.restartedAt may be set before the last
+// State returns the state according to the status. The status says nothing about Pods: status.restartedAt may be set before the last
 // old Pod is gone, or long after.
 func (r *Rollout) State() rollout.State {
 	desired, available := r.replicaCounts()
 	state := rollout.State{
-		Traits: Traits, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0,
+		Traits: Traits, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0, MinReadySeconds: r.Spec.MinReadySeconds,
 		MinAvailable: max(0, desired-r.maxUnavailable()), Missing: max(0, desired-available),
 	}
 	state.Progress = rollout.Progress{Updated: desired, Available: available}

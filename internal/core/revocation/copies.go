@@ -88,20 +88,6 @@ func (p *PodCounts) add(consumer Consumer, change Change, replaced bool) {
 	}
 }
 
-// checkRollouts notes the workloads that may still need the old value, although no Pod has it from this copy.
-func (c *check) checkRollouts(source *Source) {
-	unfinished := RestartNotAwaited
-	if c.goal.Strict {
-		unfinished = RestartUnfinished
-		for _, owner := range source.Switching {
-			c.note(Finding{Kind: OlderTemplate, Source: source.Key, Owner: owner})
-		}
-	}
-	for _, workload := range source.Unfinished {
-		c.note(Finding{Kind: unfinished, Source: source.Key, Owner: workload.Owner, Automatic: true})
-	}
-}
-
 // checkExists requires a copy, and one in each namespace that the user has listed.
 func (c *check) checkExists(copies []Source) {
 	var namespaces []string

@@ -95,6 +95,7 @@ func Decide(goal Goal, memory Memory, snapshot Snapshot) Decision {
 	if goal.named() {
 		c.checkCopies(snapshot.Copies)
 	}
+	c.checkAvailability(snapshot)
 	for _, declaration := range snapshot.misspelt() {
 		c.note(Finding{Kind: MisspeltDeclaration, Detail: declaration})
 	}

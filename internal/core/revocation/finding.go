@@ -22,6 +22,9 @@ const (
 	PodsNotNewer
 	// PodsAssumed: no wait can verify the Pods of Owner.
 	PodsAssumed
+	// ReaderUnavailable: Owner depends on the new value, and has no available Pod. Unless the wait is strict, it is UnavailableNotAwaited.
+	ReaderUnavailable
+	UnavailableNotAwaited
 
 	// SourceNotFound: in the first snapshot, the named source is not where the user expects it.
 	SourceNotFound
@@ -105,11 +108,11 @@ const (
 func (k Kind) Effect() Effect {
 	switch k {
 	case StalePods, PodsNotNewer, SourceGone, RestartUnfinished, OlderTemplate, CopyMissing, KeyMissing, OtherValue, NotChanged,
-		OldValueFound, ReaderRuns, Doubt:
+		OldValueFound, ReaderRuns, ReaderUnavailable, Doubt:
 		return Waits
 	case Unread:
 		return WaitsForRead
-	case MisspeltDeclaration, PodsAssumed, RestartNotAwaited, NotUnpacked:
+	case MisspeltDeclaration, PodsAssumed, RestartNotAwaited, UnavailableNotAwaited, NotUnpacked:
 		return PodCaveat
 	case CopiesUnseen, UndatedAndUnused, WentBackEarlier, WritesUnseen, ValuesUnrecorded, ChangeUnseen, RecordTooLate, RecordOutdated,
 		TimestampsDistrusted:
@@ -134,8 +137,9 @@ type Finding struct {
 	Automatic bool
 	// Change is the time that Pods have to be newer than.
 	Change Change
-	// Detail is only shown.
-	Detail string
+	// Detail and the names of the Crashing Pods are only shown.
+	Detail   string
+	Crashing []string
 }
 
 // Findings are the findings of one decision.

@@ -23,6 +23,8 @@ type Memory struct {
 	Places map[Key]OldVersion `json:"places"`
 	// Readers are the Pods that were seen reading the old value, in order.
 	Readers []types.UID `json:"readers"`
+	// Owners are the owners of those Pods as namespace/kind/name, in order. The file of an earlier plugin has none.
+	Owners []string `json:"owners,omitempty"`
 	// Versions holds the latest version without an old value, of the places, the copies, and the sources that were in doubt.
 	Versions map[Key]SeenVersion `json:"versions"`
 
@@ -66,6 +68,7 @@ type copyMemory struct {
 func (m Memory) clone() Memory {
 	m.Places = cloneMap(m.Places)
 	m.Readers = append([]types.UID{}, m.Readers...)
+	m.Owners = slices.Clone(m.Owners)
 	m.Versions = cloneMap(m.Versions)
 	m.copies = cloneMap(m.copies)
 	return m
@@ -119,6 +122,8 @@ func (m Memory) isReader(pod types.UID) bool {
 	_, found := slices.BinarySearch(m.Readers, pod)
 	return found
 }
+
+func ownerKey(namespace, owner string) string { return namespace + "/" + owner }
 
 // Key names a source.
 type Key struct {

@@ -54,8 +54,11 @@ func (c *check) checkReaders(pods []ListedPod) {
 	for _, pod := range pods {
 		if pod.ReadsOldValue {
 			c.Memory.Readers = append(c.Memory.Readers, pod.UID)
+			c.Memory.Owners = append(c.Memory.Owners, ownerKey(pod.Namespace, pod.Owner))
 		}
 	}
+	slices.Sort(c.Memory.Owners)
+	c.Memory.Owners = slices.Compact(c.Memory.Owners)
 	slices.Sort(c.Memory.Readers)
 	c.Memory.Readers = slices.Compact(c.Memory.Readers)
 	for _, pod := range pods {

@@ -31,6 +31,8 @@ type Scan struct {
 	Places int
 	// Pods are all Pods that a search has listed, whatever sources they use.
 	Pods []ListedPod
+	// Unavailable are the workloads that have no available Pod, whatever sources they use.
+	Unavailable []Unavailable
 }
 
 // ListedPod is a Pod that has not finished.
@@ -54,9 +56,13 @@ type Source struct {
 	Timestamps  Timestamps
 	Record      Record
 	Consumers   []Consumer
-	// Rotation, Unfinished and Switching are set for the copies of the named source. Former places have Unfinished too.
-	Rotation   Rotation
-	Unfinished []Unfinished
+	// LastChange is the last change that KICK has seen, or else the last write.
+	LastChange time.Time
+	// The other fields are set for the copies of the named source. Former places have Rollouts too.
+	Rotation Rotation
+	Rollouts []Rollout
+	// RotatedKeys are the keys that have a new value, empty if any key may.
+	RotatedKeys []string
 	// Switching are the workloads whose template uses the source, or the rotated keys, while one of their Pods does not.
 	Switching []string
 }
@@ -97,14 +103,6 @@ type Rotation struct {
 	sourcerecord.RotationResult
 	// Compared is true if the result is based on KICK's record of the contents. Otherwise it is based on the timestamps of writes.
 	Compared bool
-}
-
-// Unfinished is a workload that has no old Pod, but whose restart is running or has failed. The old value is its way back.
-type Unfinished struct {
-	Owner string
-	// Reason is that of the request, empty if only the Crashing Pods show the trouble.
-	Reason   string
-	Crashing []string
 }
 
 // Consumer is an owner of Pods that use a source.

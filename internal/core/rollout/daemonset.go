@@ -15,6 +15,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 		OnDelete:  set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType,
 		Available: set.Status.NumberAvailable > 0, Replicas: set.Status.DesiredNumberScheduled,
 	}
+	state.MinReadySeconds = set.Spec.MinReadySeconds
 	status := &set.Status
 	desired := status.DesiredNumberScheduled
 	rolling := ptr.Deref(set.Spec.UpdateStrategy.RollingUpdate, appsv1.RollingUpdateDaemonSet{})

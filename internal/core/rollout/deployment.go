@@ -27,6 +27,7 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	state := State{Paused: deployment.Spec.Paused, Available: status.AvailableReplicas > 0}
 	desired := ptr.Deref(deployment.Spec.Replicas, 1)
 	state.Replicas = desired
+	state.MinReadySeconds = deployment.Spec.MinReadySeconds
 	state.Surges = deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
 	state.MinAvailable = deploymentMinAvailable(&deployment.Spec.Strategy, desired)
 	if status.ObservedGeneration < deployment.Generation {

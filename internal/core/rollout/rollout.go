@@ -52,6 +52,8 @@ type State struct {
 	FirstOrdinal int32
 	// Available: some Pod is available, so all its containers run.
 	Available bool
+	// MinReadySeconds is how long a Pod has to be ready before it is available.
+	MinReadySeconds int32
 	// Message says what an incomplete rollout waits for.
 	Message string
 }

@@ -21,6 +21,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	}
 	state.FirstOrdinal = ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start
 	state.OrderedReady = waitsForUnreadyPods(set)
+	state.MinReadySeconds = set.Spec.MinReadySeconds
 	status := &set.Status
 	desired := state.Replicas
 	toUpdate := max(0, desired-partition(set))

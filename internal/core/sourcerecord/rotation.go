@@ -117,6 +117,20 @@ func (r Record) KeysChangedWith(rotation Rotation) (names []string) {
 	return names
 }
 
+// RotatedKeys returns the keys to which a rotation may have given a new value. If the rotation names none, they are those that KICK has
+// seen change since it began. The result is empty if the record rules out no key.
+func (r Record) RotatedKeys(rotation Rotation) (names []string) {
+	if len(rotation.Keys) > 0 {
+		return slices.Concat(rotation.Keys, r.KeysChangedWith(rotation))
+	}
+	for _, key := range r.Keys {
+		if key.ChangedAt.After(r.FirstReadAt) && !key.ChangedAt.Before(rotation.Since) {
+			names = append(names, key.Name)
+		}
+	}
+	return names
+}
+
 // checkAllKeys requires a change of some key, and that no key has returned to an old value.
 func (r Record) checkAllKeys(rotation Rotation) (result RotationResult) {
 	for _, key := range r.Keys {

@@ -37,6 +37,7 @@ func (i *inventory) check() *Report {
 		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll, replacements: map[types.NamespacedName]string{},
 	}
 	report.Notes = i.allNotes()
+	report.unavailable = i.unavailableWorkloads()
 	c.requested = map[string]freshness.Changes{}
 	for _, request := range i.requests {
 		c.requested[request.Namespace] = c.requested[request.Namespace].Merge(facts.ChangesIn(&request.Status))
@@ -73,6 +74,7 @@ func (i *inventory) check() *Report {
 			rotation := i.query.Rotation
 			rotation.Interrupted = !rotation.Since.IsZero() && i.kick.ReadySince().After(rotation.Since)
 			h.checkRotation(rotation)
+			h.noteRotatedKeys(&i.query)
 		}
 		h.ChangedAt = h.ChangedAt.UTC()
 		h.WrittenAt = h.WrittenAt.UTC()
@@ -156,7 +158,7 @@ func (c *checker) checkOwner(o *owner) {
 			consumer.Target = c.targetOf(&u, consumer.Pods)
 			consumer.Restart = c.restartOf(&u, &consumer)
 		} else if u.named || u.history.byValue {
-			u.history.noteUnfinished(o, &reviewed, consumer.Crashing())
+			u.history.noteRollout(o, &reviewed, consumer.Crashing())
 		}
 		h := u.history
 		h.Consumers = append(h.Consumers, consumer)
@@ -176,7 +178,7 @@ func (c *checker) checkWithoutPods() {
 			continue
 		}
 		if c.metadata(source.Key{Namespace: o.namespace, Source: name}) != nil {
-			c.history(o.namespace, name).noteUnfinished(o, new(c.review(o)), nil)
+			c.history(o.namespace, name).noteRollout(o, new(c.review(o)), nil)
 		}
 		if c.query.WithoutPods {
 			add(o.namespace, o.String(), "no running Pod uses it; a new Pod will read the current value")

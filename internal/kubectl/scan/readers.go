@@ -3,6 +3,7 @@ package scan
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // noteReader notes an owner that reads the old value, if replacing that value is not going to replace its Pods.
@@ -43,3 +44,25 @@ func (c *checker) afterNextChange(u *sourceUse) Restart {
 
 // HasManualReaders reports whether a search has found readers of the old value that KICK will not restart.
 func (r *Report) HasManualReaders() bool { return len(r.manualReaders) > 0 }
+
+// unavailableReaders describes the readers of the old value that have no available Pod.
+func (r *Report) unavailableReaders() (lines []string) {
+	for _, w := range r.unavailable {
+		reads := func(place Place) bool {
+			named := place.Object == w.Owner || slices.Contains(place.Consumers, w.Owner)
+			return named && place.Namespace == w.Namespace
+		}
+		if slices.ContainsFunc(r.OldValue, reads) {
+			lines = append(lines, fmt.Sprintf("%s in %s: fix it, or %s", w.Owner, w.Namespace, HowToGoOnWithout(w.Owner)))
+		}
+	}
+	return lines
+}
+
+// HowToGoOnWithout says how a user keeps a workload without an available Pod from blocking a wait. The owner is KIND/NAME.
+func HowToGoOnWithout(owner string) string {
+	if strings.HasPrefix(owner, "daemonset/") {
+		return "give it a nodeSelector that matches no node to go on without it"
+	}
+	return "scale it to zero to go on without it"
+}

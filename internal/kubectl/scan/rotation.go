@@ -1,13 +1,11 @@
 package scan
 
 import (
+	"cmp"
 	"slices"
-	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
@@ -43,46 +41,39 @@ func (h *sourceHistory) keysThatCount(rotation sourcerecord.Rotation) []string {
 	return slices.Concat(rotation.Keys, h.record.KeysChangedWith(rotation))
 }
 
-// noteUnfinished notes a restart for the source whose rollout is not complete. If its new Pods fail, the user needs the old value to roll
-// back. Where KICK tracks no restart, only crashing Pods can show that.
-func (h *sourceHistory) noteUnfinished(o *owner, reviewed *review.Review, crashing []string) {
-	tracked := o.effective.Managed() && h.recorded()
-	if !tracked && len(crashing) > 0 {
-		h.Facts.Unfinished = append(h.Facts.Unfinished, revocation.Unfinished{Owner: o.String(), Crashing: crashing})
-		return
-	}
-	if o.request == nil || reviewed.RolloutFinished() || !o.effective.Managed() {
-		return
-	}
-	status := &o.request.Status
-	_, covers := requeststatus.Coverage(status.CurrentRollout).Changes[h.Key().Source]
-	unfinished := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
-	forOthers := len(crashing) == 0 && restartsForOthers(status, h.Key().Source, h.Time())
-	if covers && unfinished && !forOthers {
-		h.Facts.Unfinished = append(h.Facts.Unfinished,
-			revocation.Unfinished{Owner: o.String(), Reason: status.Ready().Reason, Crashing: crashing})
+// noteRotatedKeys notes the keys whose readers depend on the new value.
+func (h *sourceHistory) noteRotatedKeys(query *Query) {
+	rotation := query.Rotation
+	rotation.Keys = slices.Concat(rotation.Keys, query.Expected.Keys())
+	h.Facts.RotatedKeys = rotation.Keys
+	if h.recorded() {
+		h.Facts.RotatedKeys = h.record.RotatedKeys(rotation)
 	}
 }
 
-// restartsForOthers reports whether every Pod was ready with the last change of a source before the current restart. A restart covers all
-// sources, also those that did not cause it.
-func restartsForOthers(status *v1alpha1.KickRequestStatus, name sourceref.Source, changedAt time.Time) bool {
-	mayList := func(changes []v1alpha1.SourceChange, omitted int32) bool {
-		_, listed := requeststatus.Changes(changes)[name]
-		return listed || omitted > 0
+// noteRollout notes the rollout of an owner that has no stale Pod.
+func (h *sourceHistory) noteRollout(o *owner, reviewed *review.Review, crashing []string) {
+	h.Facts.Rollouts = append(h.Facts.Rollouts, revocation.Rollout{
+		Owner: o.String(), Managed: o.effective.Managed(), Request: o.status(), Finished: reviewed.RolloutFinished(), Crashing: crashing,
+	})
+}
+
+// unavailableWorkloads lists the workloads that have no available Pod. A scan of only some Pods cannot tell.
+func (i *inventory) unavailableWorkloads() (found []revocation.Unavailable) {
+	if narrowed := i.query.Labels != nil && !i.query.Labels.Empty(); narrowed || i.query.Pod != "" {
+		return nil
 	}
-	for _, past := range status.History { // A restart inherits Before from an unfinished one that it replaces.
-		over := slices.Contains([]string{v1alpha1.ReasonSucceeded, v1alpha1.ReasonRolledBack, v1alpha1.ReasonStampRemoved}, past.Result)
-		if over || past.Served {
-			break
-		}
-		if mayList(past.Sources, past.SourcesOmitted) {
-			return false
+	for _, w := range i.workloads {
+		if o := i.owners[w.UID()]; revocation.NoPodAvailable(w.RolloutState(), o.pods, i.now) {
+			found = append(found, revocation.Unavailable{
+				Namespace: o.namespace, Owner: o.String(), References: slices.Concat(o.references, o.uses()),
+			})
 		}
 	}
-	restart := status.CurrentRollout
-	wasReady := restart != nil && restart.Before != nil && len(restart.Before.Unready) == 0
-	return wasReady && restart.StartedAt.After(changedAt) && !mayList(status.Causes, status.CausesOmitted)
+	slices.SortFunc(found, func(a, b revocation.Unavailable) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Owner, b.Owner))
+	})
+	return found
 }
 
 // switchesTo reports whether the template of a workload uses a source, or one of some keys, while one of its Pods does not. That Pod has

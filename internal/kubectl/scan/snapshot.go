@@ -18,7 +18,7 @@ func (r *Report) ForRevocation() revocation.Scan {
 	}
 	facts := revocation.Scan{
 		Complete: len(r.ForbiddenReads) == 0, StartedAt: r.startedAt, EndedBy: r.endedBy, Misspelt: r.Warnings,
-		UnusedCopiesUnseen: r.UnusedCopiesUnseen, Places: len(r.OldValue), Pods: r.listedPods,
+		UnusedCopiesUnseen: r.UnusedCopiesUnseen, Places: len(r.OldValue), Pods: r.listedPods, Unavailable: r.unavailable,
 	}
 	for _, s := range r.Sources {
 		for _, c := range s.Consumers {
@@ -40,6 +40,7 @@ func (r *Report) ForRevocation() revocation.Scan {
 func (h *sourceHistory) completeFacts() {
 	h.Facts.Key = revocation.Key(h.Key())
 	h.Facts.Missing = h.Missing
+	h.Facts.LastChange = h.Time()
 	if h.metadata == nil {
 		return
 	}

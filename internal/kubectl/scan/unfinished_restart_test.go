@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/revocation"
 )
 
 func TestAWaitIsOnlyForTheRestartsOfItsSource(t *testing.T) {
@@ -33,7 +34,10 @@ func TestAWaitIsOnlyForTheRestartsOfItsSource(t *testing.T) {
 			s.CurrentRollout.Before = &v1alpha1.Health{Replicas: 1}
 			s.History = []v1alpha1.RestartRecord{{Sources: settings}, {Sources: password, Result: v1alpha1.ReasonSucceeded}}
 			tc.edit(s)
-			if got := f.check().Sources[0].Facts.Unfinished; (len(got) > 0) != tc.awaited {
+			copies := f.check().ForRevocation()
+			goal := revocation.Goal{Source: copies.Sources[0].Key.Source, Strict: true}
+			got := revocation.Decide(goal, revocation.Memory{}, revocation.Snapshot{Copies: copies}).Findings
+			if got.Has(revocation.RestartUnfinished) != tc.awaited {
 				t.Errorf("unfinished restarts: %v, want some: %t", got, tc.awaited)
 			}
 		})

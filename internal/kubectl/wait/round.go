@@ -184,14 +184,15 @@ func (r *round) copyLines() (lines []string) {
 func (r *round) podsLine() string {
 	in := r.copies.In.Any()
 	checked := " (" + textutil.Plural(r.Pods.Checked, "Pod", "Pods") + " checked)"
-	failsIfStrict := func(f revocation.Finding) bool { return f.Kind != revocation.RestartNotAwaited }
+	awaitedIfStrict := []revocation.Kind{revocation.RestartNotAwaited, revocation.UnavailableNotAwaited}
+	failsIfStrict := func(f revocation.Finding) bool { return !slices.Contains(awaitedIfStrict, f.Kind) }
 	switch {
 	case slices.ContainsFunc(r.Findings.With(revocation.PodCaveat), failsIfStrict):
 		return "nothing is left to wait for, but some Pods could not be verified; --strict makes this an error"
 	case len(r.Findings.With(revocation.ValueCaveat)) > 0 && r.Pods.Checked > 0:
 		return "no Pod in " + in + " is older than the last write" + checked + ", but the value could not be verified; " +
 			"--strict makes this an error"
-	case r.Findings.Has(revocation.RestartNotAwaited):
+	case r.Findings.Has(awaitedIfStrict...):
 		return "no Pod in " + in + " has an old value" + checked + ", but not all new Pods are ready; --strict also waits for that"
 	case r.Pods.Checked == 0 && r.Pods.Unaffected > 0:
 		return "nothing to wait for: no running Pod in " + in + " reads these keys"

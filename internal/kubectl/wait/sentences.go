@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	noAvailablePod   = " has no available Pod, so nothing shows yet that the new value works"
 	rollbackPossible = ", so a rollback cannot be ruled out"
 	undated          = " has no timestamp in managedFields, and KICK has not seen it change"
 )
@@ -127,13 +128,15 @@ func (r *round) ownerSentence(f revocation.Finding) string {
 		return fmt.Sprintf("%s still has Pods of a template that does not read the new value from %s; its rollout has to finish",
 			f.Owner, f.Source.DisplayName())
 	case revocation.RestartUnfinished, revocation.RestartNotAwaited:
-		all := r.sourceOf(f).Facts.Unfinished
-		unfinished := all[slices.IndexFunc(all, func(u revocation.Unfinished) bool { return u.Owner == f.Owner })]
 		line := f.Owner + " has no Pod from before the last change"
-		if unfinished.Reason != "" {
-			line += ", but its restart is not complete (" + unfinished.Reason + ")"
+		if f.Detail != "" {
+			line += ", but its restart is not complete (" + f.Detail + ")"
 		}
-		return line + scan.CrashingSuffix(unfinished.Crashing)
+		return line + scan.CrashingSuffix(f.Crashing)
+	case revocation.ReaderUnavailable:
+		return f.Owner + noAvailablePod + "; if it stays down for another reason, " + scan.HowToGoOnWithout(f.Owner)
+	case revocation.UnavailableNotAwaited:
+		return f.Owner + noAvailablePod
 	case revocation.Doubt:
 		return r.doubt(f) + r.unrelatedHint(f)
 	default:

@@ -21,6 +21,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -40,6 +41,8 @@ type waiter struct {
 	uid       types.UID
 	// startedAt is when the command started. since is the time of --changed-since, zero without that flag.
 	startedAt, since time.Time
+	// strict is true if the workload also needs an available Pod.
+	strict bool
 	// last is the result of the last check.
 	last checkResult
 	// writtenVersions holds the resource versions that the sources had at KICK's first response.
@@ -281,7 +284,10 @@ func (w *waiter) evaluate(input explain.Input) (checkResult, error) {
 	}
 	required := input.Facts.WithChanges(*w.requiredChanges, manual)
 	reviewed := review.Of(status, &required, w.cluster.Now())
+	unavailable := revocation.NoPodAvailable(required.Rollout, required.Pods, w.cluster.Now())
 	switch delivery := reviewed.Delivery(); {
+	case delivery == review.Delivered && w.strict && unavailable:
+		return checkResult{line: w.key.ID().String() + noAvailablePod + "; without --strict, the wait does not need one"}, nil
 	case delivery == review.Delivered:
 		return deliveredResult(input, reviewed, w.readStates), nil
 	case delivery == review.Undeliverable:

@@ -58,6 +58,7 @@ func (ws *workloadsWait) add(ctx context.Context, key workload.Key) error {
 	}
 	w := &waiter{
 		cluster: ws.Cluster, inspector: ws.inspectors[key.Namespace], key: key, startedAt: ws.options.StartedAt, since: ws.options.Since,
+		strict: ws.options.Strict,
 	}
 	if err := w.start(ctx); err != nil {
 		return err

@@ -1,4 +1,4 @@
-// Package judge checks thirteen promises about the outcome of a history. It reads only the trace that the model has written, and imports
+// Package judge checks fourteen promises about the outcome of a history. It reads only the trace that the model has written, and imports
 // nothing of KICK. It predicts none of KICK's steps, and no message of KICK excuses anything.
 //
 //	Promise       File         In short
@@ -6,6 +6,7 @@
 //	True success  content.go   A reported success is true.
 //	Sound Pods    pods.go      No restart succeeds, and no trial passes, with a broken Pod in place of a healthy one.
 //	True exit     exit.go      An exit code of 0 is true.
+//	Live readers  readers.go   No exit code of 0 comes while a reader of the new value has no ready Pod.
 //	Due exit      pipeline.go  A good rotation gets its exit code of 0.
 //	Gate          gate.go      Every rule was open at each restart.
 //	Limits        limits.go    No more rollouts run than a limit allows.
@@ -126,6 +127,8 @@ type Workload struct {
 	// RolledOutAt is when a rollout was last complete, apart from Pods that were down before it or that scaling has added.
 	RolledOutAt time.Time
 	Paused      bool
+	// WantsPods is false for a Job, and for a workload that is scaled to zero.
+	WantsPods bool
 	// Unsettled is true while a Pod is missing, outdated or not ready.
 	Unsettled bool
 	// OnDelete is true if a restart replaces no Pod.
@@ -177,6 +180,7 @@ type Success struct {
 
 // Serving is a period in which a Pod was ready. Until is zero while it lasts.
 type Serving struct {
+	Workload    string
 	From, Until time.Time
 	Reads       []Read
 }
@@ -191,7 +195,7 @@ type End struct {
 
 // Broken describes each broken promise.
 func (t *Trace) Broken() []string {
-	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueExit(), t.dueExit(), t.gate(), t.limits(), t.canary(),
+	return slices.Concat(t.noLoss(), t.trueSuccess(), t.trueExit(), t.liveReaders(), t.dueExit(), t.gate(), t.limits(), t.canary(),
 		t.soundPods(), t.onTime(), t.followers(), t.wayOut(), t.economy(), t.quiet())
 }
 

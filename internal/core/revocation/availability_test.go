@@ -1,0 +1,57 @@
+package revocation
+
+import (
+	"testing"
+
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+)
+
+func TestOnlyThePodsShowThatAWorkloadIsAvailable(t *testing.T) {
+	ready := freshness.Pod{Health: freshness.Health{StableSince: at(90)}}
+	unready := freshness.Pod{NotReady: true}
+	terminating := freshness.Pod{GracePeriodEnd: at(120)}
+	for name, tc := range map[string]struct {
+		state       rollout.State
+		pods        []freshness.Pod
+		unavailable bool
+	}{
+		"one of two is ready":             {rollout.State{Replicas: 2}, []freshness.Pod{unready, ready}, false},
+		"the status counts the old Pod":   {rollout.State{Replicas: 1, Available: true}, []freshness.Pod{terminating, unready}, true},
+		"the new Pod does not exist yet":  {rollout.State{Replicas: 1, Available: true}, nil, true},
+		"minReadySeconds are not over":    {rollout.State{Replicas: 1, MinReadySeconds: 11}, []freshness.Pod{ready}, true},
+		"they are over":                   {rollout.State{Replicas: 1, MinReadySeconds: 10}, []freshness.Pod{ready}, false},
+		"it is scaled to zero":            {rollout.State{}, []freshness.Pod{terminating}, false},
+		"a DaemonSet's only node is down": {rollout.State{}, []freshness.Pod{unready}, true},
+	} {
+		if got := NoPodAvailable(tc.state, tc.pods, at(100)); got != tc.unavailable {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestAnUnavailableWorkloadCountsIfItNeedsTheNewValue(t *testing.T) {
+	down := func(namespace, owner, key string) edit {
+		return func(l *look) {
+			l.source.RotatedKeys = []string{"password"}
+			l.Unavailable = []Unavailable{{namespace, owner, []sourceref.Reference{{Source: db, Keys: []string{key}}}}}
+		}
+	}
+	anyKeyRotated := func(l *look) { l.source.RotatedKeys = nil }
+	blocks := []Kind{ReaderUnavailable}
+	checkRows(t, Goal{Source: db, Expected: []string{"password"}, Strict: true}, map[string]row{
+		"it reads the rotated key":    {[]edit{down("shop", "deployment/api", "password")}, Pending, blocks},
+		"it reads another key":        {[]edit{down("shop", "deployment/api", "user")}, Verified, nil},
+		"that key may be rotated too": {[]edit{all(down("shop", "deployment/api", "user"), anyKeyRotated)}, Pending, blocks},
+		"it is in another namespace":  {[]edit{down("billing", "deployment/api", "password")}, Verified, nil},
+	})
+	checkRows(t, Goal{OldValue: true, Strict: true}, map[string]row{
+		"its key had the old value":  {[]edit{beforeChange, down("shop", "deployment/api", "password")}, Pending, blocks},
+		"its Pods had the old value": {[]edit{beforeChange, down("shop", "deployment/web", "user")}, Pending, blocks},
+		"neither had":                {[]edit{beforeChange, down("shop", "deployment/api", "user")}, Verified, nil},
+	})
+	checkRows(t, Goal{Source: db}, map[string]row{
+		"the wait is not strict": {[]edit{all(recorded, down("shop", "deployment/api", "password"))}, Assumed, []Kind{UnavailableNotAwaited}},
+	})
+}

@@ -1,0 +1,75 @@
+package revocation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+)
+
+// Rollout describes an owner that has no Pod from before the last change of a source. If its new Pods fail, the old value is its way back.
+type Rollout struct {
+	Owner   string
+	Managed bool
+	// Request is nil for none. Finished is true if KICK has no Pod of the rollout left to wait for.
+	Request  *v1alpha1.KickRequestStatus
+	Finished bool
+	// Crashing names the Pods that use the source and crash.
+	Crashing []string
+}
+
+// checkRollouts notes the workloads that may still need the old value, although no Pod has it from this copy.
+func (c *check) checkRollouts(source *Source) {
+	unfinished := RestartNotAwaited
+	if c.goal.Strict {
+		unfinished = RestartUnfinished
+		for _, owner := range source.Switching {
+			c.note(Finding{Kind: OlderTemplate, Source: source.Key, Owner: owner})
+		}
+	}
+	for _, rollout := range source.Rollouts {
+		if reason, awaited := rollout.unfinishedFor(source); awaited {
+			c.note(Finding{
+				Kind: unfinished, Source: source.Key, Owner: rollout.Owner, Automatic: true, Detail: reason, Crashing: rollout.Crashing,
+			})
+		}
+	}
+}
+
+// unfinishedFor reports whether a restart for the source is running or has failed, with the reason of its request. Where KICK tracks no
+// restart, only crashing Pods can show that, and the reason is empty.
+func (r Rollout) unfinishedFor(source *Source) (reason string, unfinished bool) {
+	if tracked := r.Managed && source.Record.Current; !tracked && len(r.Crashing) > 0 {
+		return "", true
+	}
+	if r.Request == nil || r.Finished || !r.Managed {
+		return "", false
+	}
+	_, covers := requeststatus.Coverage(r.Request.CurrentRollout).Changes[source.Key.Source]
+	runningOrFailed := r.Request.Phase == v1alpha1.PhaseExecuting || r.Request.Phase == v1alpha1.PhaseFailed
+	forOthers := len(r.Crashing) == 0 && restartsForOthers(r.Request, source.Key.Source, source.LastChange)
+	return r.Request.Ready().Reason, covers && runningOrFailed && !forOthers
+}
+
+// restartsForOthers reports whether every Pod was ready with the last change of a source before the current restart. A restart covers all
+// sources, also those that did not cause it.
+func restartsForOthers(status *v1alpha1.KickRequestStatus, name sourceref.Source, changedAt time.Time) bool {
+	mayList := func(changes []v1alpha1.SourceChange, omitted int32) bool {
+		_, listed := requeststatus.Changes(changes)[name]
+		return listed || omitted > 0
+	}
+	for _, past := range status.History { // A restart inherits Before from an unfinished one that it replaces.
+		over := slices.Contains([]string{v1alpha1.ReasonSucceeded, v1alpha1.ReasonRolledBack, v1alpha1.ReasonStampRemoved}, past.Result)
+		if over || past.Served {
+			break
+		}
+		if mayList(past.Sources, past.SourcesOmitted) {
+			return false
+		}
+	}
+	restart := status.CurrentRollout
+	wasReady := restart != nil && restart.Before != nil && len(restart.Before.Unready) == 0
+	return wasReady && restart.StartedAt.After(changedAt) && !mayList(status.Causes, status.CausesOmitted)
+}
