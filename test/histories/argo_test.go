@@ -99,7 +99,9 @@ func (w *workload) evictionsAllowed() int32 {
 }
 
 // desired is how many Pods the workload should have. A release can add one Pod.
-func (w *workload) desired() int32 { return max(w.spec.replicas, w.totalSetReplicas()) }
+func (w *workload) desired() int32 {
+	return max(w.spec.replicas-w.taintedNodes(), w.totalSetReplicas())
+}
 
 func (w *workload) totalSetReplicas() (sum int32) {
 	for _, r := range w.revisions {

@@ -14,6 +14,7 @@
 //	workload         workloads; also workload_controllers, workload_status, and objects for their API objects
 //	argo             the controller of Argo Rollouts, with releases and evictions; argoobjects has the API objects
 //	pod              Pods, from scheduling to termination; podobjects has the API objects, and jobs the Pods of Jobs
+//	nodes            nodes that die, join or are full
 //	kubelet          syncs, and what containers read; immutable has the kubelet's caches
 //	health           bad content and missing images
 //	helm             Helm, with hooks, --wait and rollbacks; helmobjects has its release records and the metadata it sets

@@ -14,7 +14,9 @@ import (
 
 // features lists what only some histories have. Each function prepares the cluster, and adds its actions.
 func (g *generator) features() []func(*rapid.T) {
-	return []func(*rapid.T){g.addTenants, g.addFlux, g.addHelm, g.addBudget, g.addStrategies, g.addJobs, g.addCopies, g.addWreck}
+	return []func(*rapid.T){
+		g.addTenants, g.addFlux, g.addHelm, g.addBudget, g.addStrategies, g.addJobs, g.addCopies, g.addWreck, g.addNodeEvents,
+	}
 }
 
 // addTenants gives the namespaces policies of their own, and their users overrides that the cluster policy does not accept.
@@ -78,13 +80,14 @@ func (g *generator) addBudget(*rapid.T) {
 	g.c.hasPDB = len(g.namespaces) == 1
 }
 
-// addStrategies gives some workloads the strategy OnDelete or a partition, and some StatefulSets their order.
+// addStrategies gives some workloads the strategy OnDelete or Recreate or a partition, and some StatefulSets their order.
 func (g *generator) addStrategies(t *rapid.T) {
 	for _, w := range g.c.sortedWorkloads() {
 		w.parallel = w.key.kind != v1alpha1.StatefulSet || oneIn(t, "parallel", 2)
 		onDelete := oneIn(t, "on delete", 2)
 		w.updateSpec(func(s *workloadSpec) {
 			s.onDelete = onDelete && slices.Contains([]v1alpha1.WorkloadKind{v1alpha1.StatefulSet, v1alpha1.DaemonSet}, w.key.kind)
+			s.recreate = onDelete && w.key.kind == v1alpha1.Deployment
 			if !onDelete && w.key.kind == v1alpha1.StatefulSet {
 				s.partition = min(1, s.replicas-1)
 			}

@@ -19,7 +19,7 @@ const (
 	staysNotReady defect = "-unready"
 	// exits lets a container become ready before it crashes.
 	exits defect = "-exits"
-	// inOnePod precedes another defect, which then affects only the Pod with the fragileOrdinal.
+	// inOnePod precedes another defect, which then affects only the Pod with the ordinal workload.fragile.
 	inOnePod defect = "-one"
 )
 
@@ -47,8 +47,8 @@ func hasDefect(data map[string]string) bool {
 }
 
 // fragileOrdinal is that of the Pod that a rollout replaces last, or nearly so, because a broken Pod stops most rollouts.
-func (w *workload) fragileOrdinal() int {
-	if w.key.kind == v1alpha1.StatefulSet {
+func fragileOrdinal(kind v1alpha1.WorkloadKind) int {
+	if kind == v1alpha1.StatefulSet {
 		return 0
 	}
 	return 1
@@ -67,7 +67,7 @@ func (k *container) hasRead(d defect) bool {
 func (p *pod) crashOnBadContent(k *container) {
 	runs := crashDelay
 	switch {
-	case p.revision.id.imageCrashes:
+	case p.revision.id.imageCrashes, p.w.faulty[p.ordinal]:
 		runs = time.Millisecond
 	case k.hasRead(exits):
 		runs = exitDelay
@@ -118,7 +118,7 @@ func (p *pod) blocksStatefulSet() bool {
 		return false
 	}
 	crashed := slices.ContainsFunc(p.containers, func(k *container) bool { return k.hasRead(crashes) })
-	return crashed || p.revision.id.imageMissing || p.misconfigured()
+	return crashed || p.revision.id.imageMissing || p.misconfigured() || p.w.faulty[p.ordinal] || p.onLostNode()
 }
 
 // probeAfter tries a failed readiness probe again.
@@ -128,4 +128,11 @@ func (p *pod) probeAfter(d time.Duration) {
 		p.probing = false
 		p.probe()
 	})
+}
+
+// failProbe makes a Pod unready for a while, without a restart of a container.
+func (p *pod) failProbe(d time.Duration) {
+	p.w.c.logf("%s: Pod %s fails its probe", p.w.key, p.name)
+	p.setReady(false)
+	p.probeAfter(d)
 }

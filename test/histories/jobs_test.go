@@ -38,7 +38,7 @@ func (p *jobPod) object() *corev1.Pod {
 		Spec: corev1.PodSpec{NodeName: "node-0", RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{container}},
 		Status: corev1.PodStatus{
 			Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{condition(corev1.PodScheduled, true, p.startedAt)},
-			ContainerStatuses: []corev1.ContainerStatus{containerState{name: "job", running: true, started: p.startedAt}.status()},
+			ContainerStatuses: []corev1.ContainerStatus{containerState{name: "job", running: true, started: p.startedAt}.status(true)},
 		},
 	}
 }

@@ -23,6 +23,8 @@ type journal struct {
 	// writes counts KICK's writes, and events holds the reason of each of its events.
 	writes int
 	events []string
+	// nodeReads counts how often a node was read.
+	nodeReads int
 	// warnings are the events of the type Warning.
 	warnings []string
 }

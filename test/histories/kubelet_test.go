@@ -29,7 +29,7 @@ func (p *pod) admit() {
 	for _, name := range s.containers() {
 		p.containers = append(p.containers, &container{
 			containerState: containerState{name: name, waitingReason: "ContainerCreating"},
-			isInit:         slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name), fragile: p.ordinal == p.w.fragileOrdinal(),
+			isInit:         slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name), fragile: p.ordinal == p.w.fragile,
 		})
 	}
 	p.startedAt = p.w.c.now
@@ -177,7 +177,7 @@ func (p *pod) create(k *container, then func()) {
 		return
 	}
 	p.w.c.after(p.w.timing.create, func() {
-		if p.gone {
+		if p.gone || p.onLostNode() {
 			return
 		}
 		p.start(k, slices.Concat(environment, p.files(k), p.w.readFromAPI(k)))
@@ -259,7 +259,7 @@ func (p *pod) probe() {
 		return k.containerState == shown && working
 	}
 	switch {
-	case p.ready || p.probing || !slices.EqualFunc(p.containers, p.published, serves):
+	case p.ready || p.probing || p.onLostNode() || !slices.EqualFunc(p.containers, p.published, serves):
 	case p.w.timing.stuck:
 		p.probeAfter(time.Minute)
 	case p.misconfigured():

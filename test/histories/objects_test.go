@@ -72,6 +72,9 @@ func (w *workload) deployment(meta metav1.ObjectMeta) *appsv1.Deployment {
 			ReadyReplicas: w.status.ready, AvailableReplicas: w.status.ready,
 		},
 	}
+	if w.spec.recreate {
+		d.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType
+	}
 	if w.c.countsTerminating {
 		d.Status.TerminatingReplicas = new(w.status.terminating)
 	}

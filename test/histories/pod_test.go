@@ -22,6 +22,8 @@ type pod struct {
 	uid      types.UID
 	// ordinal is the number of a StatefulSet's Pod or of a DaemonSet's node. A ReplicaSet's Pod has the lowest that was free.
 	ordinal int
+	// node is where the Pod runs, or is going to.
+	node *node
 	// scheduledAt is when the Pod was scheduled, and startedAt when the kubelet admitted it. Both are zero until then.
 	created, scheduledAt, startedAt time.Time
 	// A deleted Pod is terminating, and keeps running until it is gone.
@@ -43,6 +45,8 @@ type pod struct {
 	// syncing is true during a sync. The next sync follows at once if something happened meanwhile, or after the usual time if a
 	// periodic sync was due.
 	syncing, syncPending, periodicSyncDue bool
+	// readyWhenLost is true if the containers were ready when their kubelet last reported.
+	readyWhenLost bool
 	// probing is true while a failed readiness probe waits for its next try.
 	probing bool
 }
@@ -95,10 +99,10 @@ func (p *pod) reads() (reads []containerRead) {
 	return reads
 }
 
-// after runs an event later, unless the Pod is deleted by then.
+// after runs an event later, unless the Pod is deleted or its node is down by then.
 func (p *pod) after(d time.Duration, do func()) {
 	p.w.c.after(d, func() {
-		if !p.deleted {
+		if !p.deleted && !p.onLostNode() {
 			do()
 		}
 	})
@@ -106,7 +110,7 @@ func (p *pod) after(d time.Duration, do func()) {
 
 func (w *workload) createPod(r *revision, ordinal int) {
 	p := &pod{
-		w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now,
+		w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, node: w.nodeFor(ordinal), created: w.c.now,
 		cached: map[sourceref.Source]content{}, watches: map[*manager]func(){},
 	}
 	p.uid = types.UID(p.name)
@@ -128,6 +132,9 @@ func (w *workload) createReplica(r *revision) {
 
 // bind schedules the Pod to its node.
 func (p *pod) bind() {
+	if p.node.full || !p.scheduledAt.IsZero() {
+		return
+	}
 	p.scheduledAt = p.w.c.now
 	p.w.c.logf("%s: Pod %s is scheduled", p.w.key, p.name)
 	p.after(kubeletDelay, p.admit)
@@ -152,7 +159,11 @@ func (w *workload) deletePod(p *pod) {
 			w.c.trace.hazard(name)
 		}
 	}
-	w.c.after(w.timing.stop, p.remove)
+	w.c.after(w.timing.stop, func() {
+		if !p.onLostNode() && !p.gone {
+			p.remove()
+		}
+	})
 }
 
 func (p *pod) remove() {
@@ -187,7 +198,7 @@ func (p *pod) setReady(ready bool) {
 
 // crash terminates a container. The kubelet restarts the container, without a back-off after its first crash.
 func (p *pod) crash(k *container) {
-	if !k.running || p.deleted {
+	if !k.running || p.deleted || p.onLostNode() {
 		return
 	}
 	p.terminate(k)
@@ -201,7 +212,7 @@ func (p *pod) crash(k *container) {
 
 // hang lets a container fail its liveness probe. The process ignores the signal to stop.
 func (p *pod) hang(k *container) {
-	if !k.running || k.isInit || p.deleted {
+	if !k.running || k.isInit || p.deleted || p.onLostNode() {
 		return
 	}
 	p.w.c.logf("%s: container %s of %s hangs", p.w.key, k.name, p.name)

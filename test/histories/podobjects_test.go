@@ -1,7 +1,6 @@
 package histories
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -44,7 +43,10 @@ func (p *pod) object() corev1.Pod {
 		object.DeletionGracePeriodSeconds = new(int64(gracePeriod / time.Second))
 	}
 	if !p.scheduledAt.IsZero() {
-		object.Spec.NodeName = fmt.Sprintf("node-%d", p.ordinal)
+		object.Spec.NodeName = p.node.name
+	}
+	if p.w.isDaemonSet() {
+		object.Spec.Affinity = p.node.affinity()
 	}
 	object.ManagedFields = p.managedFields()
 	object.Status = p.status()
@@ -68,7 +70,7 @@ func (p *pod) managedFields() []metav1.ManagedFieldsEntry {
 
 func (p *pod) status() corev1.PodStatus {
 	scheduled := condition(corev1.PodScheduled, !p.scheduledAt.IsZero(), latest(p.created, p.scheduledAt))
-	if p.scheduledAt.IsZero() && p.w.c.now.Sub(p.created) > 5*time.Second {
+	if fitsNowhere := p.node.full || p.w.c.now.Sub(p.created) > 5*time.Second; fitsNowhere && p.scheduledAt.IsZero() {
 		scheduled.Reason = corev1.PodReasonUnschedulable
 	}
 	status := corev1.PodStatus{Conditions: []corev1.PodCondition{scheduled}}
@@ -80,9 +82,9 @@ func (p *pod) status() corev1.PodStatus {
 	inits := len(p.layout().inits) + len(p.layout().sidecars)
 	for i, shown := range p.published {
 		if i < inits {
-			status.InitContainerStatuses = append(status.InitContainerStatuses, shown.status())
+			status.InitContainerStatuses = append(status.InitContainerStatuses, shown.status(p.readyWhenLost))
 		} else {
-			status.ContainerStatuses = append(status.ContainerStatuses, shown.status())
+			status.ContainerStatuses = append(status.ContainerStatuses, shown.status(p.readyWhenLost))
 		}
 	}
 	return status
@@ -96,8 +98,8 @@ func condition(kind corev1.PodConditionType, holds bool, since time.Time) corev1
 	return corev1.PodCondition{Type: kind, Status: status, LastTransitionTime: inSeconds(since)}
 }
 
-func (s containerState) status() corev1.ContainerStatus {
-	status := corev1.ContainerStatus{Name: s.name, RestartCount: s.restarts}
+func (s containerState) status(ready bool) corev1.ContainerStatus {
+	status := corev1.ContainerStatus{Name: s.name, RestartCount: s.restarts, Ready: ready}
 	switch {
 	case s.running:
 		status.State.Running = &corev1.ContainerStateRunning{StartedAt: inSeconds(s.started)}

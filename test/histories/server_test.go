@@ -50,6 +50,9 @@ type cluster struct {
 	history   map[sourceref.Source][]change
 	workloads map[workloadKey]*workload
 	owners    map[workloadKey]fluxState
+	// nodes holds the nodes by name. nodeCount includes the deleted ones.
+	nodes     map[string]*node
+	nodeCount int
 	// withoutSecrets is true while KICK is installed with followSecrets: false.
 	withoutSecrets bool
 	// chart is the release of Helm, nil for none.
@@ -94,7 +97,7 @@ func newCluster(t reporter, seed uint64) *cluster {
 		ttl: 3 * time.Hour, historyTTL: 270 * time.Minute, // Fixed histories let requests expire.
 		sources: map[sourceref.Source]*source{}, history: map[sourceref.Source][]change{}, immutable: map[sourceref.Source]bool{},
 		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]fluxState{},
-		sourceVersions: map[string]sourceVersion{}, fieldManager: firstManager,
+		sourceVersions: map[string]sourceVersion{}, fieldManager: firstManager, nodes: map[string]*node{},
 	}
 	c.trace = newTracer(c)
 	c.sourcesWebhook = sync.OnceValue(c.setUpSourcesWebhook)
@@ -219,10 +222,11 @@ func requestAddress(key workloadKey) address {
 	return address{"KickRequest", request.Name(key.kind, key.name)}
 }
 
-// Get implements client.Reader for the API server. Every node is ready.
+// Get implements client.Reader for the API server.
 func (c *cluster) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
-	if node, ok := target.(*corev1.Node); ok {
-		node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
+	if _, isNode := target.(*corev1.Node); isNode && c.nodes[key.Name] != nil {
+		c.nodeReads++
+		copyInto(target, c.nodes[key.Name].object())
 		return nil
 	}
 	return c.objects.Get(ctx, key, target)

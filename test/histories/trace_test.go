@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,6 +23,8 @@ type tracer struct {
 	serving map[*pod]*judge.Serving
 	// onPatch is called before a restart is noted, unless it is nil.
 	onPatch func(*workload)
+	// onStatus is called with each status that a manager stores, unless it is nil.
+	onStatus func(*workload, *v1alpha1.KickRequestStatus)
 }
 
 func newTracer(c *cluster) *tracer {
@@ -128,6 +129,9 @@ func (t *tracer) stored(before, object client.Object) {
 	}
 	w := t.c.workloads[workloadKey{r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name}]
 	t.c.logf("%s is %s/%s: %s", w.key, r.Status.Phase, reasonOf(&r.Status), r.Status.Ready().Message)
+	if t.onStatus != nil {
+		t.onStatus(w, &r.Status)
+	}
 	claims := reasonOf(&r.Status) == v1alpha1.ReasonSucceeded || reasonOf(&r.Status) == v1alpha1.ReasonAlreadyFresh
 	earlier, existed := before.(*v1alpha1.KickRequest)
 	if repeated := existed && earlier.Status.CompletedAt.Equal(r.Status.CompletedAt); claims && !repeated {
@@ -177,6 +181,9 @@ func (t *tracer) allWithJobs() []judge.Workload { return append(t.all(), t.c.job
 func (t *tracer) stateOf(w *workload) judge.Workload {
 	state := judge.Workload{Name: w.key.name, RolledOutAt: latest(w.completedAt, w.replacedAt), Paused: w.spec.paused, OnDelete: w.spec.onDelete}
 	state.WantsPods = w.spec.replicas > 0
+	if w.isDaemonSet() { // Only its controller says how many nodes need a Pod.
+		state.WantsPods = w.status.desired > 0
+	}
 	state.Unsettled = len(w.pods) != int(w.spec.replicas) || countReady(w.pods) < len(w.pods) || slices.ContainsFunc(w.pods, (*pod).outdated)
 	if w.spec.onDelete { // A restart replaces no Pod.
 		state.RolledOutAt = t.c.now
@@ -191,16 +198,21 @@ func (t *tracer) stateOf(w *workload) judge.Workload {
 		state.Pods = append(state.Pods, judge.Pod{
 			Name: p.name, ScheduledAt: p.scheduledAt, Outdated: p.outdated(), Held: p.ordinal < int(w.spec.partition), Reads: readsOf(p),
 			Identity: p.identity(), Ready: p.ready, Terminating: p.deleted, Broken: p.broken(), WasReady: !p.readyAt.IsZero(),
+			NodeDown: p.onLostNode(),
 		})
 	}
 	return state
 }
 
 func (p *pod) identity() string {
-	if p.w.key.kind == v1alpha1.StatefulSet || p.w.key.kind == v1alpha1.DaemonSet {
-		return strconv.Itoa(p.ordinal)
+	switch p.w.key.kind {
+	case v1alpha1.StatefulSet:
+		return p.name
+	case v1alpha1.DaemonSet:
+		return p.node.name
+	default:
+		return ""
 	}
-	return ""
 }
 
 func useOf(u use) judge.Use {

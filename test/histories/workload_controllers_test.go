@@ -29,6 +29,10 @@ func (w *workload) sync() {
 		w.resync()
 		return
 	}
+	if w.deleteBeforeRecreating() {
+		w.writeStatus(w.revisionOf(w.spec.id))
+		return
+	}
 	current := w.ensureRevision()
 	switch w.key.kind {
 	case v1alpha1.Deployment:
@@ -41,6 +45,18 @@ func (w *workload) sync() {
 		w.syncArgoRollout(current)
 	}
 	w.writeStatus(current)
+}
+
+// deleteBeforeRecreating deletes all old Pods of a Deployment with the strategy Recreate, and reports whether some still exist. The
+// controller creates the new ReplicaSet only afterwards.
+func (w *workload) deleteBeforeRecreating() (waits bool) {
+	for _, p := range w.pods {
+		if w.spec.recreate && !w.spec.paused && p.outdated() {
+			w.deletePod(p)
+			waits = true
+		}
+	}
+	return waits
 }
 
 // scalesFirst reports whether a Deployment was scaled together with a new template. Its controller then scales what runs, and observes the
@@ -180,8 +196,11 @@ func (w *workload) syncStatefulSet(update *revision) {
 	}
 	byOrdinal := map[int]*pod{}
 	for _, p := range w.pods {
-		if p.deleted && p.ordinal < int(w.spec.replicas) {
-			return // The Pod's name is taken until the Pod is gone.
+		if p.deleted && p.ordinal < int(w.spec.replicas) { // The Pod's name is taken until the Pod is gone.
+			if !p.onLostNode() {
+				return
+			}
+			byOrdinal[p.ordinal] = p
 		}
 	}
 	for _, p := range w.live() {
@@ -202,7 +221,7 @@ func (w *workload) syncStatefulSet(update *revision) {
 		createsMore := w.parallel && len(byOrdinal) < int(w.spec.replicas)
 		if !p.ready && !createsMore {
 			// Pods are created in order. An old Pod that is not ready is still replaced below, unless it is broken.
-			if p.revision == update || w.spec.onDelete || p.blocksStatefulSet() {
+			if p.revision == update || p.deleted || w.spec.onDelete || p.blocksStatefulSet() {
 				return
 			}
 		}
@@ -250,19 +269,18 @@ func (w *workload) syncDaemonSet(update *revision) {
 		}
 	}
 	for node := range int(w.spec.replicas) {
-		if !taken[node] {
+		if !taken[node] && !w.nodeFor(node).down {
 			w.createPod(update, node)
 		}
 	}
 	live := w.live()
-	if w.spec.onDelete || len(live) != int(w.spec.replicas) {
-		return
-	}
 	other := w.oldestOther(live, update)
-	if other == nil {
+	if w.spec.onDelete || other == nil {
 		return
 	}
-	if countReady(live) == len(live) || !other.ready {
+	// A Pod on a node that is down uses up maxUnavailable, although the status does not count that node.
+	allAvailable := countReady(live) >= int(w.desired()) && !slices.ContainsFunc(w.pods, (*pod).onLostNode)
+	if allAvailable || !other.ready {
 		w.deletePod(other)
 		w.resync()
 	}

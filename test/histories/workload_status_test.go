@@ -10,6 +10,9 @@ import (
 // writeStatus counts the Pods, and tells the watchers if something has changed.
 func (w *workload) writeStatus(current *revision) {
 	live := w.live()
+	if w.isDaemonSet() {
+		live = slices.DeleteFunc(live, (*pod).onLostNode)
+	}
 	status := w.status
 	status.observedGeneration = w.generation
 	status.desired = w.desired()
@@ -26,7 +29,7 @@ func (w *workload) writeStatus(current *revision) {
 		if p.deleted && w.key.kind == v1alpha1.Deployment && w.c.countsTerminating {
 			status.terminating++
 		}
-		if p.ordinal >= int(w.spec.replicas) && w.key.kind == v1alpha1.DaemonSet {
+		if unwanted := p.ordinal >= int(w.spec.replicas) || p.onLostNode(); unwanted && w.isDaemonSet() {
 			status.misscheduled++
 		}
 	}
@@ -67,7 +70,7 @@ func (w *workload) rolledOut(live, fresh []*pod) bool {
 	if w.isArgoRollout() {
 		return w.scaled() && !w.argo.phase.inProgress() && !slices.ContainsFunc(live, (*pod).outdated)
 	}
-	return len(live) == int(w.spec.replicas) && len(fresh) >= int(w.spec.replicas-w.spec.partition) && countReady(fresh) == len(fresh)
+	return len(live) == int(w.desired()) && len(fresh) >= int(w.desired()-w.spec.partition) && countReady(fresh) == len(fresh)
 }
 
 // fullyAvailable reports whether the current template is rolled out, all Pods are ready, and the status shows both.

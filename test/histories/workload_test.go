@@ -43,6 +43,11 @@ type workload struct {
 	revisions  []*revision
 	pods       []*pod
 	syncing    bool
+	// nodes holds the node for each ordinal.
+	nodes map[int]*node
+	// faulty holds the ordinals whose Pods crash with any content, and fragile is the one that a defect inOnePod affects.
+	faulty  map[int]bool
+	fragile int
 	// redirected is the value of the annotation of a redirected restart, or "".
 	redirected string
 	// scaledReplicas are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
@@ -70,6 +75,7 @@ type workloadSpec struct {
 	replicas  int32 // of a DaemonSet: the number of nodes
 	paused    bool
 	onDelete  bool
+	recreate  bool
 	partition int32
 	// extraSource is the source that the annotation kick.dev/extra-sources names, zero for none.
 	extraSource sourceref.Source
@@ -123,7 +129,7 @@ type revision struct {
 func (c *cluster) create(key workloadKey, spec workloadSpec, timing timing) *workload {
 	w := &workload{
 		c: c, key: key, uid: types.UID(c.id()), generation: 1, created: c.second(), labels: map[string]string{"app": "web"},
-		spec: spec, timing: timing,
+		spec: spec, timing: timing, nodes: map[int]*node{}, faulty: map[int]bool{}, fragile: fragileOrdinal(key.kind),
 	}
 	c.workloads[key] = w
 	c.logf("%s is created as %+v", key, spec)
@@ -156,6 +162,7 @@ func (c *cluster) orphan(w *workload) {
 func (w *workload) adoptPods(previous *workload) {
 	w.pods = previous.pods
 	w.revisions = previous.revisions
+	w.nodes = previous.nodes
 	for _, p := range w.pods {
 		p.w = w
 	}

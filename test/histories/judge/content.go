@@ -21,9 +21,10 @@ func (t *Trace) undone(w Workload, at time.Time) bool {
 	return w.Failed && t.count(w.Name, span{until: at}, RemovedStamp) > 0
 }
 
-// trueSuccess: when KICK reports success, no container lacks a change that is older than the lag.
+// trueSuccess: when KICK reports success, no container on a reachable node lacks a change that is older than the lag.
 func (t *Trace) trueSuccess() (broken []string) {
 	for _, success := range t.Successes {
+		success.Pods = slices.DeleteFunc(slices.Clone(success.Pods), func(pod Pod) bool { return pod.NodeDown })
 		if lacking := t.lacking(success.Workload, t.recently(success.At)); lacking != "" {
 			broken = append(broken, fmt.Sprintf("True success: KICK reports it at %s, and %s", clock(success.At), lacking))
 		}

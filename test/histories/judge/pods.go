@@ -14,7 +14,7 @@ type Completion struct {
 }
 
 // soundPods: nothing completes while a Pod that the last restart has put in place of a healthy one has never recovered. For a request, a
-// Pod has recovered once it is ready. A trial is about staying ready. The nodes of the model are always ready.
+// Pod has recovered once it is ready. A trial is about staying ready.
 func (t *Trace) soundPods() (broken []string) {
 	for _, done := range t.Completions {
 		restart := t.lastPatch(done.Name, done.At)
@@ -30,7 +30,7 @@ func (t *Trace) soundPods() (broken []string) {
 		for _, pod := range running(done.Pods) {
 			recovered := pod.WasReady && !done.OfTrial
 			isNew := span{restart.At, done.At.Add(-t.Lag)}.has(pod.ScheduledAt) && !pod.Held
-			if places[pod.Identity]--; places[pod.Identity] < 0 || !isNew || !pod.Broken || recovered {
+			if places[pod.Identity]--; places[pod.Identity] < 0 || !isNew || !pod.Broken || recovered || pod.NodeDown {
 				continue
 			}
 			if down[pod.Identity]--; down[pod.Identity] < 0 {

@@ -151,6 +151,8 @@ type Pod struct {
 	Outdated bool
 	// Held is true below a partition, where no restart replaces a Pod.
 	Held bool
+	// NodeDown is true on an unreachable node, where Kubernetes can neither stop the Pod nor show its health.
+	NodeDown bool
 	// Identity is what the Pod shares with its replacement. It is empty where all Pods are alike.
 	Identity string
 	// Broken is true if the Pod cannot stay ready with the content that it has read.
