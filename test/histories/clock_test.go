@@ -49,3 +49,17 @@ func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Ti
 
 // second is the current time in whole seconds, as the API server writes it.
 func (c *cluster) second() time.Time { return c.now.Truncate(time.Second) }
+
+// repeat runs an event at an interval, until stop is called.
+func (c *cluster) repeat(interval time.Duration, do func()) (stop func()) {
+	stopped := false
+	var tick func()
+	tick = func() {
+		if !stopped {
+			do()
+			c.after(interval, tick)
+		}
+	}
+	c.after(interval, tick)
+	return func() { stopped = true }
+}

@@ -33,11 +33,12 @@
 //
 // The tests:
 //
-//	trace      writes the trace for the judge, and journal the story that a failure prints
-//	promises   the random histories, with a clean and a hostile profile
-//	generator  draws those histories; generator_features lists what only some of them have, generator_epilogue their last steps
-//	rotation   a rotation with its mishaps; rotation_commands and rotation_pipeline have what its user runs
-//	scenario   the helpers of all other files, whose tests have a fixed sequence of events
+//	trace         writes the trace for the judge, and journal the story that a failure prints
+//	promises      the random histories, with a clean and a hostile profile
+//	generator     draws those histories; generator_features lists what only some of them have, generator_epilogue their last steps
+//	rotation      a rotation with its mishaps; rotation_commands and rotation_pipeline have what its user runs
+//	combinations  the table of ordinary combinations; guide is its user, who runs the pipeline of the manual
+//	scenario      the helpers of all other files, whose tests have a fixed sequence of events
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.
 package histories

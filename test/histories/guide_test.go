@@ -60,7 +60,7 @@ func (g *guide) mayRevokeWithin(timeout time.Duration) bool {
 			giveUp()
 			return false
 		}
-		g.c.advance(min(time.Second+waited/2, timeout-waited))
+		g.c.advance(min(2*time.Second+waited, timeout-waited))
 		return true
 	}
 	g.output.Reset()
