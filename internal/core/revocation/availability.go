@@ -59,5 +59,6 @@ func (c *check) needsNewValue(workload Unavailable, copies []Source) bool {
 			return true
 		}
 	}
-	return slices.Contains(c.Memory.Owners, ownerKey(workload.Namespace, workload.Owner))
+	_, hadOldValue := c.Memory.Owners[ownerKey(workload.Namespace, workload.Owner)]
+	return hadOldValue
 }

@@ -79,7 +79,7 @@ const (
 	OldValueFound
 	// NeverFound: no search has found the old value, so the user's file is probably wrong.
 	NeverFound
-	// OtherOldValue: a version that had the old value does not have it now, so the user's file has changed.
+	// OtherOldValue: an unchanged source no longer has the old value in the same keys, so the user's file has changed.
 	OtherOldValue
 	// ReaderRuns: Owner still has Pods that were seen reading the old value.
 	ReaderRuns

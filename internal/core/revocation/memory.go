@@ -23,8 +23,8 @@ type Memory struct {
 	Places map[Key]OldVersion `json:"places"`
 	// Readers are the Pods that were seen reading the old value, in order.
 	Readers []types.UID `json:"readers"`
-	// Owners are the owners of those Pods as namespace/kind/name, in order. The file of an earlier plugin has none.
-	Owners []string `json:"owners,omitempty"`
+	// Owners holds the owners of those Pods, by namespace/kind/name. The file of an earlier plugin has none.
+	Owners map[string]SeenOwner `json:"owners,omitempty"`
 	// Versions holds the latest version without an old value, of the places, the copies, and the sources that were in doubt.
 	Versions map[Key]SeenVersion `json:"versions"`
 
@@ -52,6 +52,12 @@ type SeenVersion struct {
 	lastSeen, lastWrite time.Time
 }
 
+// SeenOwner is an owner of Pods, as it was when it was first seen with the old value.
+type SeenOwner struct {
+	// Crashing counts its Pods that crashed with the old value too.
+	Crashing int `json:"crashing,omitempty"`
+}
+
 // copyMemory is what one command remembers of a copy of the named source. A retry may expect other values, so it starts without.
 type copyMemory struct {
 	// expected are the keys that had their expected values in the last snapshot. unexpected is the last version that lacked one.
@@ -68,7 +74,7 @@ type copyMemory struct {
 func (m Memory) clone() Memory {
 	m.Places = cloneMap(m.Places)
 	m.Readers = append([]types.UID{}, m.Readers...)
-	m.Owners = slices.Clone(m.Owners)
+	m.Owners = maps.Collect(maps.All(m.Owners))
 	m.Versions = cloneMap(m.Versions)
 	m.copies = cloneMap(m.copies)
 	return m
@@ -121,6 +127,22 @@ func (m Memory) firstSeen(source *Source, scan *Scan) time.Time {
 func (m Memory) isReader(pod types.UID) bool {
 	_, found := slices.BinarySearch(m.Readers, pod)
 	return found
+}
+
+// noteOwners adds the owners whose Pods read the old value, unless they are known.
+func (m Memory) noteOwners(pods []ListedPod) {
+	known := maps.Clone(m.Owners)
+	for _, pod := range pods {
+		key := ownerKey(pod.Namespace, pod.Owner)
+		if _, isKnown := known[key]; isKnown || !pod.ReadsOldValue {
+			continue
+		}
+		owner := m.Owners[key]
+		if pod.Crashing && !pod.Terminating {
+			owner.Crashing++
+		}
+		m.Owners[key] = owner
+	}
 }
 
 func ownerKey(namespace, owner string) string { return namespace + "/" + owner }

@@ -19,6 +19,7 @@ func (c *check) checkOldValue(search Scan, ofCopies sets.Set[types.UID]) {
 		c.note(Finding{Kind: OldValueFound})
 	}
 	c.checkReaders(search.Pods)
+	c.Memory.noteOwners(search.Pods)
 	c.Memory.searched = map[Key]string{}
 	for n := range search.Sources {
 		source := &search.Sources[n]
@@ -54,11 +55,8 @@ func (c *check) checkReaders(pods []ListedPod) {
 	for _, pod := range pods {
 		if pod.ReadsOldValue {
 			c.Memory.Readers = append(c.Memory.Readers, pod.UID)
-			c.Memory.Owners = append(c.Memory.Owners, ownerKey(pod.Namespace, pod.Owner))
 		}
 	}
-	slices.Sort(c.Memory.Owners)
-	c.Memory.Owners = slices.Compact(c.Memory.Owners)
 	slices.Sort(c.Memory.Readers)
 	c.Memory.Readers = slices.Compact(c.Memory.Readers)
 	for _, pod := range pods {

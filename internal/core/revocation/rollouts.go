@@ -18,6 +18,8 @@ type Rollout struct {
 	Finished bool
 	// Crashing names the Pods that use the source and crash.
 	Crashing []string
+	// AnyReady is true if some Pod of the owner is ready.
+	AnyReady bool
 }
 
 // checkRollouts notes the workloads that may still need the old value, although no Pod has it from this copy.
@@ -30,7 +32,8 @@ func (c *check) checkRollouts(source *Source) {
 		}
 	}
 	for _, rollout := range source.Rollouts {
-		if reason, awaited := rollout.unfinishedFor(source); awaited {
+		before := c.Memory.Owners[ownerKey(source.Key.Namespace, rollout.Owner)]
+		if reason, awaited := rollout.unfinishedFor(source, before); awaited {
 			c.note(Finding{
 				Kind: unfinished, Source: source.Key, Owner: rollout.Owner, Automatic: true, Detail: reason, Crashing: rollout.Crashing,
 			})
@@ -40,8 +43,9 @@ func (c *check) checkRollouts(source *Source) {
 
 // unfinishedFor reports whether a restart for the source is running or has failed, with the reason of its request. Where KICK tracks no
 // restart, only crashing Pods can show that, and the reason is empty.
-func (r Rollout) unfinishedFor(source *Source) (reason string, unfinished bool) {
-	if tracked := r.Managed && source.Record.Current; !tracked && len(r.Crashing) > 0 {
+func (r Rollout) unfinishedFor(source *Source, before SeenOwner) (reason string, unfinished bool) {
+	noWorseThanBefore := len(r.Crashing) <= before.Crashing && r.AnyReady
+	if tracked := r.Managed && source.Record.Current; !tracked && len(r.Crashing) > 0 && !noWorseThanBefore {
 		return "", true
 	}
 	if r.Request == nil || r.Finished || !r.Managed {

@@ -37,9 +37,9 @@ type Scan struct {
 
 // ListedPod is a Pod that has not finished.
 type ListedPod struct {
-	UID              types.UID
-	Namespace, Owner string
-	Terminating      bool
+	UID                   types.UID
+	Namespace, Owner      string
+	Terminating, Crashing bool
 	// ReadsOldValue is true if the Pod is scheduled, and reads a place that has the old value now.
 	ReadsOldValue bool
 }

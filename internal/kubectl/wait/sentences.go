@@ -32,7 +32,7 @@ var afterSource = map[revocation.Kind]string{
 		expectHint,
 	revocation.WrittenAgain: " was written again during the wait, and KICK cannot compare its contents, so the old value may be back: " +
 		"do not revoke it. " + expectHint,
-	revocation.OtherOldValue: " is unchanged since it had the old value, and does not have the value of --old-value-file: " +
+	revocation.OtherOldValue: " is unchanged since it had the old value, but does not have that of --old-value-file in the same keys: " +
 		"put the value with which this rotation began back into the file; a new --state would say nothing about that value",
 }
 
