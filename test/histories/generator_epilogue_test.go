@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/test/histories/judge"
 )
 
@@ -75,17 +76,32 @@ func (g *generator) rotateAll() {
 func (g *generator) rotateBeforeRepairs() {
 	workloads := g.c.sortedWorkloads()
 	g.openAllGates(1)
-	spec := g.policy // The quiet period makes one change of all writes. Until the last of them, an earlier failure may block everybody.
-	spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet}
-	spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
-	g.applyPolicy(spec, g.trace.Policies[len(g.trace.Policies)-1])
 	g.finishRollouts(workloads)
+	if g.wreckHasFailedWithTwoSources() { // It would go first again (docs/limits.md), unless a quiet period makes one change of all writes.
+		spec := g.policy
+		spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet}
+		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
+		g.applyPolicy(spec, g.trace.Policies[len(g.trace.Policies)-1])
+		g.c.advance(time.Minute)
+	}
 	g.rotateAll()
 	change := judge.GoodChange{At: g.c.now.Add(time.Nanosecond), Before: g.trace.all()}
 	g.finishRollouts(workloads)
 	g.finishRollouts(workloads) // A broken workload holds its place until its deadline.
 	change.After = g.trace.all()
 	g.trace.GoodChanges = append(g.trace.GoodChanges, change)
+}
+
+func (g *generator) wreckHasFailedWithTwoSources() bool {
+	sources := map[sourceref.Source]bool{}
+	for _, object := range g.c.objects.all("KickLedger") {
+		for _, trial := range object.(*v1alpha1.KickLedger).Trials {
+			if trial.Name == wreckName && trial.Result != v1alpha1.TrialPassed {
+				sources[sourceref.Source{Kind: trial.Change.Kind, Name: trial.Change.Name}] = true
+			}
+		}
+	}
+	return len(sources) > 1
 }
 
 // failCanaryAndProceed lets a canary fail for a reason of its own. A user may remove it, and then proceeds on one follower.

@@ -97,11 +97,13 @@ func (g *generator) addStrategies(t *rapid.T) {
 	g.addAction(2, g.followAdvice)
 }
 
+const wreckName = "forgotten"
+
 // addWreck adds a forgotten Deployment whose image crashes. It would block a budget, and the upgrades of a chart that wait for it.
 func (g *generator) addWreck(t *rapid.T) {
 	if g.hasWreck = !g.c.hasPDB && g.c.chart == nil; g.hasWreck {
 		spec := workloadSpec{replicas: 1, id: templateID{layout: oneOf(t, "shape", 0, 2, 5), imageCrashes: true}}
-		g.c.create(workloadKey{v1alpha1.Deployment, "forgotten"}, spec, fastTiming).parallel = true
+		g.c.create(workloadKey{v1alpha1.Deployment, wreckName}, spec, fastTiming).parallel = true
 	}
 }
 

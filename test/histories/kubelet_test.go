@@ -232,6 +232,7 @@ func (p *pod) start(k *container, reads []containerRead) {
 	k.waitingReason = ""
 	k.reads = reads
 	c.logf("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)
+	c.trace.containerStarted(p, k)
 	p.after(statusDelay, p.sync)
 	p.crashOnBadContent(k)
 	if k.isInit {

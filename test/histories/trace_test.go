@@ -28,7 +28,7 @@ type tracer struct {
 }
 
 func newTracer(c *cluster) *tracer {
-	return &tracer{Trace: judge.Trace{ValueMark: contentMark}, c: c, serving: map[*pod]*judge.Serving{}}
+	return &tracer{Trace: judge.Trace{ValueMark: contentMark, FailedStarts: map[string]time.Time{}}, c: c, serving: map[*pod]*judge.Serving{}}
 }
 
 // delayed notes that the model keeps a manager behind by some time.
@@ -157,6 +157,13 @@ func (t *tracer) trialsStored(before, after []v1alpha1.Trial) {
 
 func (t *tracer) printed(text string) { t.Output = append(t.Output, text) }
 
+// containerStarted notes a Pod that has read content with which it is never going to be ready.
+func (t *tracer) containerStarted(p *pod, k *container) {
+	if fails := k.hasRead(crashes) || k.hasRead(staysNotReady); fails && p.readyAt.IsZero() {
+		t.FailedStarts[string(p.uid)] = cmp.Or(t.FailedStarts[string(p.uid)], t.c.now)
+	}
+}
+
 // readinessChanged notes that a Pod has become ready, or has stopped being ready.
 func (t *tracer) readinessChanged(p *pod) {
 	if period := t.serving[p]; period != nil {
@@ -164,7 +171,7 @@ func (t *tracer) readinessChanged(p *pod) {
 		delete(t.serving, p)
 	}
 	if p.ready {
-		t.serving[p] = &judge.Serving{Workload: p.w.key.name, From: t.c.now, Reads: readsOf(p)}
+		t.serving[p] = &judge.Serving{Workload: p.w.key.name, Identity: p.identity(), From: t.c.now, Reads: readsOf(p)}
 		t.Serving = append(t.Serving, t.serving[p])
 	}
 }
@@ -198,7 +205,7 @@ func (t *tracer) stateOf(w *workload) judge.Workload {
 		state.Pods = append(state.Pods, judge.Pod{
 			Name: p.name, ScheduledAt: p.scheduledAt, Outdated: p.outdated(), Held: p.ordinal < int(w.spec.partition), Reads: readsOf(p),
 			Identity: p.identity(), Ready: p.ready, Terminating: p.deleted, Broken: p.broken(), WasReady: !p.readyAt.IsZero(),
-			NodeDown: p.onLostNode(),
+			NodeDown: p.onLostNode(), UID: string(p.uid),
 		})
 	}
 	return state

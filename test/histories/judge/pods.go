@@ -29,8 +29,9 @@ func (t *Trace) soundPods() (broken []string) {
 		}
 		for _, pod := range running(done.Pods) {
 			recovered := pod.WasReady && !done.OfTrial
-			isNew := span{restart.At, done.At.Add(-t.Lag)}.has(pod.ScheduledAt) && !pod.Held
-			if places[pod.Identity]--; places[pod.Identity] < 0 || !isNew || !pod.Broken || recovered || pod.NodeDown {
+			isNew := span{restart.At, done.At.Add(-t.Lag)}.has(pod.ScheduledAt) || t.isFirstReplacement(pod, restart, done.At)
+			isBroken := pod.Broken || t.provesBroken(pod, done)
+			if places[pod.Identity]--; places[pod.Identity] < 0 || !isNew || pod.Held || !isBroken || recovered || pod.NodeDown {
 				continue
 			}
 			if down[pod.Identity]--; down[pod.Identity] < 0 {
@@ -40,6 +41,22 @@ func (t *Trace) soundPods() (broken []string) {
 		}
 	}
 	return broken
+}
+
+// isFirstReplacement reports whether a Pod has come since a restart, to a place in which no Pod has become ready since. No lag explains a
+// success without that Pod.
+func (t *Trace) isFirstReplacement(pod Pod, restart Patch, now time.Time) bool {
+	isOld := slices.ContainsFunc(restart.Pods, func(old Pod) bool { return old.UID == pod.UID })
+	return !isOld && !slices.ContainsFunc(t.Serving, func(s *Serving) bool {
+		return s.Workload == restart.Name && s.Identity == pod.Identity && span{restart.At, now}.has(s.From)
+	})
+}
+
+// provesBroken uses hindsight: the Pod has yet to read its sources, and fails with the content that they have now.
+func (t *Trace) provesBroken(pod Pod, done Completion) bool {
+	failedAt, fails := t.FailedStarts[pod.UID]
+	writtenMeanwhile := func(use Use) bool { return t.lastWrite(use.Source, failedAt).At.After(done.At.Add(-t.Lag)) }
+	return fails && !failedAt.Before(done.At) && !slices.ContainsFunc(done.Uses, writtenMeanwhile)
 }
 
 func running(pods []Pod) []Pod {

@@ -56,6 +56,8 @@ type Trace struct {
 
 	// What the Pods have done.
 	Serving []*Serving
+	// FailedStarts holds, by UID, when a Pod that had never been ready first read content that breaks it.
+	FailedStarts map[string]time.Time
 
 	End End
 }
@@ -145,7 +147,7 @@ type Use struct {
 
 // Pod is a Pod, also a terminating one. Reads are those of its running containers and finished init containers.
 type Pod struct {
-	Name        string
+	Name, UID   string
 	ScheduledAt time.Time
 	// Outdated is true if the Pod is of an earlier template, so that it is replaced without a further restart.
 	Outdated bool
@@ -182,9 +184,9 @@ type Success struct {
 
 // Serving is a period in which a Pod was ready. Until is zero while it lasts.
 type Serving struct {
-	Workload    string
-	From, Until time.Time
-	Reads       []Read
+	Workload, Identity string
+	From, Until        time.Time
+	Reads              []Read
 }
 
 // End is the state hours after the faults have stopped and the gates have opened.
