@@ -97,3 +97,33 @@ func TestAPodThatTheChangeHasBrokenAheadOfTheRestartExcusesNothing(t *testing.T)
 	s.c.advance(time.Hour)
 	s.expectStalled(v1alpha1.ReasonCanaryFailed, "deployment/canary")
 }
+
+func TestAManualRestartAfterAFailureFailsWithTheSameBrokenPod(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.w.parallel = true
+		s.w.scaleTo(4)
+		if s.w.isDaemonSet() {
+			s.w.fragile = 3
+		}
+		s.withLeader().rotate("2" + string(inOnePod+crashes))
+		for range 2 {
+			s.c.advance(time.Hour)
+			s.expectPhase(v1alpha1.PhaseFailed)
+			s.askForRestart()
+		}
+		s.rotate("3")
+		s.c.advance(time.Hour)
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+	})
+}
+
+func TestAPodThatHasAlwaysCrashedRaisesNoAlarmDuringTheRestart(t *testing.T) {
+	s := newScenario(t, v1alpha1.DaemonSet, 1)
+	s.w.makeFaulty(0)
+	s.withLeader().forbidAlarms()
+	s.rotate("2")
+	s.c.advance(2 * time.Minute)
+	s.replaceOutdated() // As a larger maxUnavailable would.
+	s.expectOneRestartFixes()
+	s.expectMessage("already down before the restart")
+}

@@ -45,7 +45,7 @@ func (p *play) disturb() {
 	case nodesKeepChanging:
 		p.keepReplacingNode(ordinal, 97*time.Second)
 	case nodesNeverSettle:
-		p.keepReplacingNode(ordinal, 11*time.Second)
+		p.keepReplacingNode(ordinal, 11300*time.Millisecond)
 	case scalingUp:
 		w.scaleTo(p.pods + 2)
 	case scalingDown:

@@ -55,7 +55,11 @@ func sampleStep() int {
 // Kubernetes cannot go on, KICK names the cause, and finishes when that is gone.
 func (p *play) expectGoodValueToArrive() {
 	var falseAlarm string
-	p.c.trace.onStatus = func(_ *workload, status *v1alpha1.KickRequestStatus) {
+	var requestNamesCause bool
+	p.c.trace.onStatus = func(w *workload, status *v1alpha1.KickRequestStatus) {
+		if w == p.w {
+			requestNamesCause = p.namesDisturbedPod(status.Ready().Message)
+		}
 		justified := p.kubernetesIsBlocked() && reasonOf(status) != v1alpha1.ReasonPodsCrashing
 		if requeststatus.IsStalled(status) && !justified {
 			falseAlarm = cmp.Or(falseAlarm, reasonOf(status)+": "+status.Ready().Message)
@@ -63,8 +67,17 @@ func (p *play) expectGoodValueToArrive() {
 	}
 	finished := p.finishes()
 	p.c.trace.onStatus = nil
+	if fault := p.acceptedFault(); fault != nil {
+		fails := falseAlarm != "" || !finished
+		p.check(fails && strings.Contains(cmp.Or(falseAlarm, p.guide.output.String()), fault.says), "this is no longer so: "+fault.reason)
+		if falseAlarm = ""; fault.wayOut != nil {
+			fault.wayOut(p)
+			finished = p.finishes()
+		}
+	}
 	if !finished && p.kubernetesIsBlocked() {
-		p.check(p.namesCause(), "KICK does not name the cause")
+		onlyPipelineWaits := !p.w.hasUnfinishedRequest() && strings.Contains(p.guide.output.String(), "/"+p.w.key.name)
+		p.check(requestNamesCause || onlyPipelineWaits, "KICK does not name the cause")
 		p.endDisturbance()
 		finished = p.finishes()
 	}
@@ -139,12 +152,8 @@ func (p *play) isDisturbed(pod *pod) bool {
 	return losesItsNode || pod.node.down || pod.node.full || p.w.faulty[pod.ordinal]
 }
 
-// namesCause reports whether the request names a disturbed Pod or its node. Where no request waits, the pipeline names the workload.
-func (p *play) namesCause() bool {
-	if !p.w.hasUnfinishedRequest() {
-		return strings.Contains(p.guide.output.String(), "/"+p.w.key.name)
-	}
-	message := p.status().Ready().Message
+// namesDisturbedPod reports whether a message names such a Pod, or its node.
+func (p *play) namesDisturbedPod(message string) bool {
 	return slices.ContainsFunc(p.w.pods, func(pod *pod) bool {
 		named := strings.Contains(message, pod.name) || strings.Contains(message, pod.node.name)
 		return named && p.isDisturbed(pod)

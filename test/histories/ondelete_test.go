@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/test/histories/judge"
 )
 
 // forOnDelete runs a scenario a minute after KICK has restarted a workload with OnDelete for the given value.
@@ -94,5 +98,83 @@ func TestOnDeleteDoesNotSucceedWithABrokenPod(t *testing.T) {
 		s.rotate("3")
 		s.replaceOutdated()
 		s.expectPhase(v1alpha1.PhaseSucceeded)
+	})
+}
+
+// advice is the line "To do" of kubectl kick explain.
+func (s *scenario) advice() string {
+	cluster := s.c.pluginSession(io.Discard).Cluster
+	target := must(cluster.Workload(quietCtx, s.w.key.queueKey()))
+	return explain.Of(must(must(inspect.New(quietCtx, cluster, namespace)).Gather(quietCtx, target))).Answer.ToDo
+}
+
+func TestOnDeleteRaisesNoAlarmWhenAReplacedPodFailsItsProbeBriefly(t *testing.T) {
+	forOnDelete(t, "2", func(s *scenario) {
+		s.forbidAlarms()
+		s.replacePod(time.Hour)
+		s.w.live()[2].failProbe(15 * time.Second)
+		s.replaceOutdated()
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+	})
+}
+
+func TestOnDeleteAdvisesNoDeletionWhileAPodIsMissing(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
+	s.w.makeFaulty(0)
+	g := s.withLeader().scanBeforeRotation()
+	g.storeValue("2")
+	s.c.advance(time.Minute)
+	s.w.live()[2].evict()
+	s.c.advance(time.Minute)
+	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "keep the ready Pods, and fix or delete Pod web-0")
+	s.expectNoRevocation(g, "keep the ready Pods")
+	if advice := s.advice(); strings.Contains(advice, "delete") {
+		t.Errorf("explain advises: %s", advice)
+	}
+	clear(s.w.faulty)
+	s.replaceOutdated()
+	s.expectRevocation(g)
+}
+
+func TestOnDeleteAdvisesWaitingForTheLastNewPod(t *testing.T) {
+	forOnDelete(t, "2", func(s *scenario) {
+		s.replacePod(time.Minute)
+		s.replacePod(time.Minute)
+		before := s.advice()
+		s.w.timing.stuck = true
+		s.replacePod(5 * time.Minute)
+		if after := s.advice(); !strings.HasPrefix(before, "delete") || !strings.HasPrefix(after, "wait") {
+			s.Errorf("explain advises %q, and then %q", before, after)
+		}
+	})
+}
+
+func TestOnDeleteWaitsForItsNewPodsIfAnOldOneHasTheValueAlready(t *testing.T) {
+	forOnDelete(t, "2", func(s *scenario) {
+		s.replaceOutdated()
+		s.suspend(true)
+		s.w.fragile = 2
+		s.rotate("3" + string(inOnePod+crashes))
+		s.replacePod(time.Minute)
+		s.suspend(false)
+		s.c.advance(time.Minute)
+		s.replacePod(time.Minute)
+		s.replacePod(time.Hour)
+		s.expectStalled(v1alpha1.ReasonRolloutBlocked, "does not become ready")
+	})
+}
+
+func TestTheJudgeRejectsASuccessBeforeABrokenPodHasStarted(t *testing.T) {
+	forOnDelete(t, "2"+string(crashes), func(s *scenario) {
+		s.w.timing.pull = time.Minute
+		s.replacePod(time.Second)
+		trace := s.c.trace
+		trace.Completions = []judge.Completion{{At: s.c.now, Workload: trace.stateOf(s.w)}}
+		s.c.advance(5 * time.Minute)
+		if broken := trace.Broken(); len(broken) != 1 || !strings.HasPrefix(broken[0], "Sound Pods") {
+			s.Errorf("the judge says %q", broken)
+		}
+		trace.Completions = nil
 	})
 }

@@ -43,8 +43,7 @@ func (w *workload) writeStatus(current *revision) {
 	if status.updated > w.status.updated || status.ready > w.status.ready {
 		status.failedAt = time.Time{}
 	}
-	asReadyAsBefore := len(fresh) == len(live) && status.ready >= max(1, min(w.readyBefore, w.spec.replicas))
-	if asReadyAsBefore && !w.completed {
+	if w.replacedAllItCan(current) && !w.completed {
 		w.replacedAt = w.c.now
 	}
 	if current != nil && w.rolledOut(live, fresh) {
@@ -60,6 +59,26 @@ func (w *workload) writeStatus(current *revision) {
 			w.key, status.replicas, status.desired, status.updated, status.ready, w.completed, status.replicaSets)
 		w.store()
 	}
+}
+
+// replacedAllItCan reports whether no old Pod is left on a reachable node, and as many Pods are ready as before, apart from those that
+// have lost their node or have come with a new one.
+func (w *workload) replacedAllItCan(current *revision) bool {
+	expected := min(w.readyBefore, w.spec.replicas)
+	possible := w.spec.replicas
+	for _, p := range w.pods {
+		isReplica := !p.deleted || p.identity() != ""
+		switch {
+		case p.onLostNode() && isReplica:
+			possible--
+		case p.deleted:
+		case p.revision != current:
+			return false
+		case w.isDaemonSet() && !p.ready && p.node.joinedAt.After(current.createdAt):
+			possible--
+		}
+	}
+	return int32(countReady(w.pods)) >= max(1, min(expected, possible))
 }
 
 // rolledOut reports whether the rollout of the current template is actually complete.

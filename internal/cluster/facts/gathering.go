@@ -164,16 +164,13 @@ func (g *Gathering) readLive(ctx context.Context) error {
 	return err
 }
 
-func (g *Gathering) readDiagnosis(ctx context.Context) (err error) {
-	if g.Facts.PodSummary, err = g.inspection.SummarizePods(ctx, g.Facts.Revision); err != nil {
-		return err
-	}
+func (g *Gathering) readDiagnosis(ctx context.Context) error {
 	input, err := g.inspection.DiagnosisInput(ctx, g.Now())
 	if err != nil {
 		return err
 	}
 	g.Facts.Diagnosis = assess.Diagnosis{Checked: true, Text: rollout.Diagnose(input, g.Now()), PodsRefused: input.CreateFailure != ""}
-	return nil
+	return g.readNodes(ctx)
 }
 
 func (g *Gathering) readConcurrency(ctx context.Context) error {

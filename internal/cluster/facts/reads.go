@@ -63,7 +63,7 @@ func reads() []read {
 		{
 			name: ReadDiagnosis, fetch: (*Gathering).readDiagnosis, need: assess.NeedDiagnosis,
 			applies: func(g *Gathering) bool {
-				return !g.Facts.Rollout.Complete || len(g.Facts.Pods) < int(g.Facts.Rollout.Replicas)
+				return !g.Facts.Rollout.Complete || g.Facts.RolloutAt(g.Now()).LacksReadyPods()
 			},
 			forget: func(facts *assess.Facts) {
 				facts.Diagnosis = assess.Diagnosis{}

@@ -8,12 +8,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/trial"
 )
 
 // cachedPodList is the list of Pods of a request that waits at the gate.
 type cachedPodList struct {
-	pods []freshness.Pod
+	pods  []freshness.Pod
+	nodes rollout.Nodes
 	// version and changes say what the list is valid for. Pods that come, go or get ready change the version of their workload.
 	version string
 	changes freshness.Changes
@@ -34,7 +36,7 @@ func (g *Gathering) readPods(ctx context.Context) error {
 		return nil
 	case cached.validFor(g.Workload.ResourceVersion(), g.Facts.Changes):
 		pods := freshness.WithDeclaredSources(cached.pods, g.Facts.References)
-		g.Facts.Snapshot = freshness.Snapshot{Pods: pods, Revision: g.ReconcileCache.revision}
+		g.Facts.Snapshot = freshness.Snapshot{Pods: pods, Nodes: cached.nodes, Revision: g.ReconcileCache.revision}
 		g.reused = true
 		return nil
 	default:
@@ -42,7 +44,7 @@ func (g *Gathering) readPods(ctx context.Context) error {
 	}
 }
 
-// ReadSnapshot lists the Pods of the workload and finds its current revision.
+// ReadSnapshot lists the Pods of the workload, reads the nodes that matter, and finds its current revision.
 func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 	g.reused = false
 	if err := g.inspection.ListPods(ctx); err != nil {
@@ -52,11 +54,18 @@ func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 		return err
 	}
 	g.Facts.Pods = freshness.WithDeclaredSources(freshness.PodsOf(g.inspection.Pods), g.Facts.References)
-	if !g.Facts.Rollout.Complete {
-		g.Facts.PodSummary = g.Workload.RolloutState().SummarizePods(g.inspection.Pods, g.Facts.Revision, nil)
+	g.Facts.PodSummary = rollout.SummarizePods(g.inspection.Pods, g.Facts.Revision)
+	g.Facts.Nodes = rollout.Nodes{}
+	if err := g.readNodes(ctx); err != nil {
+		return err
 	}
 	g.checkMounts()
 	return g.readReferenced(ctx)
+}
+
+func (g *Gathering) readNodes(ctx context.Context) (err error) {
+	g.Facts.Nodes, err = g.inspection.Nodes(ctx, g.Facts.RolloutAt(g.Now()).NodesToRead(g.Request), g.Facts.Nodes)
+	return err
 }
 
 // readRevision finds the current revision. The revision of a workload's generation never changes.
@@ -84,7 +93,9 @@ func (g *Gathering) Remember(step request.Step) {
 	g.ReconcileCache.requestOpen = g.Request != nil && !step.Status.Phase.Terminal()
 	g.ReconcileCache.podList = nil
 	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.ProgressFromPods {
-		g.ReconcileCache.podList = &cachedPodList{pods: g.Facts.Pods, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes}
+		g.ReconcileCache.podList = &cachedPodList{
+			pods: g.Facts.Pods, nodes: g.Facts.Nodes, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes,
+		}
 	}
 	if len(step.Checked) > 0 {
 		g.ReconcileCache.checked = step.Checked

@@ -69,7 +69,7 @@ func (i *Inspection) specUnchanged(ctx context.Context) (bool, error) {
 	return err == nil && current.GetUID() == i.workload.UID() && current.GetGeneration() == i.workload.Generation(), nil
 }
 
-// ListPods lists the Pods that belong to the workload. SummarizePods, DiagnosisInput and EvictionProgress use that list.
+// ListPods lists the Pods that belong to the workload. DiagnosisInput and EvictionProgress use that list.
 func (i *Inspection) ListPods(ctx context.Context) error {
 	var list corev1.PodList
 	if err := i.list(ctx, &list); err != nil {

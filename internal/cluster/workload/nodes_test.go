@@ -2,8 +2,6 @@ package workload_test
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,23 +21,6 @@ import (
 )
 
 func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
-	labels := map[string]string{"app": "log"}
-	set := &appsv1.DaemonSet{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "log", UID: "log"},
-		Spec:       appsv1.DaemonSetSpec{Selector: &metav1.LabelSelector{MatchLabels: labels}},
-		Status:     appsv1.DaemonSetStatus{DesiredNumberScheduled: 3},
-	}
-	podLabels := maps.Clone(labels)
-	podLabels[appsv1.ControllerRevisionHashLabelKey] = "log-1"
-	on := func(node string) *corev1.Pod {
-		return &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{
-				Namespace: "shop", Name: "log-" + node, Labels: podLabels,
-				OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("DaemonSet"))},
-			},
-			Spec: corev1.PodSpec{NodeName: node},
-		}
-	}
 	node := func(name string, status corev1.ConditionStatus) *corev1.Node {
 		return &corev1.Node{
 			ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.Unix(1000, 0)},
@@ -58,7 +39,7 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 			requests := 0
 			live := interceptor.NewClient(
 				fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(
-					on("up"), on("silent"), on("gone"), node("up", corev1.ConditionTrue), node("silent", corev1.ConditionUnknown)).Build(),
+					node("up", corev1.ConditionTrue), node("silent", corev1.ConditionUnknown)).Build(),
 				interceptor.Funcs{Get: func(
 					ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption,
 				) error {
@@ -68,19 +49,16 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 					}
 					return c.Get(ctx, key, object, options...)
 				}})
-			w, _ := workload.Of(set)
+			w, _ := workload.Of(&appsv1.DaemonSet{})
 			inspection := (&workload.Client{Live: live, Namespaced: tc.namespaced}).Inspect(w)
-			if err := inspection.ListPods(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			found, err := inspection.SummarizePods(t.Context(), &rollout.Revision{Name: "log-1"})
+			found, err := inspection.Nodes(t.Context(), []string{"up", "silent", "gone"}, rollout.Nodes{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if strings.Join(found.NotReadyNodes, " ") != tc.down || !strings.Contains(found.NodesForbidden, tc.unseen) || !found.OtherPodsMissing {
+			if strings.Join(found.NotReady(), " ") != tc.down || !strings.Contains(found.Forbidden, tc.unseen) {
 				t.Errorf("%+v, want down %q, unseen %q", found, tc.down, tc.unseen)
 			}
-			knowsAge := slices.ContainsFunc(slices.Collect(maps.Values(found.NodeCreatedAt)), time.Unix(1000, 0).Equal)
+			knowsAge := found.ByName["up"].CreatedAt.Equal(time.Unix(1000, 0))
 			if knowsAge != (tc.unseen == "") {
 				t.Errorf("the age of a node is known: %t", knowsAge)
 			}

@@ -81,10 +81,8 @@ type Assessment struct {
 	Blocker  progress.Blocker
 	// Standstill is true if the rollout has a Blocker, and no new Pod is starting.
 	Standstill bool
-	// OverduePod names a new Pod of an OnDelete workload that has not become ready in time.
-	OverduePod string
-	// AwaitedPods are the Pods of an OnDelete workload that have yet to become ready, once all Pods are replaced.
-	AwaitedPods progress.UnreadyPods
+	// Replacement is set in the situation AwaitingReplacement.
+	Replacement Replacement
 	// Manual is the manual restart that the next restart performs, nil for none. It is PendingManual, unless the Pods are newer.
 	Manual *v1alpha1.ManualRestart
 	// Due describes the restart that is needed, in the situations Stale and RestartDuringRollout.

@@ -220,7 +220,8 @@ func TestPodsThatWereDownBeforeDoNotDelayARestartOrItsSoak(t *testing.T) {
 		r.status.CurrentRollout.Soaking = true
 		r.status.CurrentRollout.Before = &v1alpha1.Health{Replicas: 2, Unready: []string{"node-2"}}
 		stable := podFrom(changedAt.Add(time.Minute))
-		down := podFrom(changedAt.Add(time.Minute))
+		stable.Origin.Controller = r.facts.Revision.Name
+		down := stable
 		down.NotReady = true
 		r.facts.Pods = []freshness.Pod{stable, down}
 		r.facts.Policy.Policies[0].CanarySoak = time.Minute

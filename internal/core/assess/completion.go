@@ -22,7 +22,7 @@ func ownCompletion(in *input) Completion {
 	inHistory := in.Restart != nil && in.Restart.Draft == nil
 	hadFailed := len(history) > 0 && history[0].Failure != ""
 	switch {
-	case in.facts.Rollout.OnDelete && in.rollout().KeptPodsSince(in.Baseline.StartedAt): // The change was reverted, for example.
+	case in.facts.Rollout.OnDelete && in.rollout().KeptPodsSince(in.baseline().StartedAt): // The change was reverted, for example.
 		return NoRestartNeeded
 	case in.facts.Rollout.OnDelete:
 		return ReplacedManually

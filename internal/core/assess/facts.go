@@ -88,7 +88,7 @@ type Facts struct {
 	Rollout rollout.State
 	// Snapshot holds the Pods and the current revision. It is empty for an Idle workload.
 	freshness.Snapshot
-	// PodSummary describes the Pods of an incomplete rollout. The state of their nodes comes with Diagnosis.
+	// PodSummary describes the Pods of an incomplete rollout.
 	PodSummary rollout.PodSummary
 	// WrittenBeforeTemplate are the changes that were written before the current template.
 	WrittenBeforeTemplate freshness.Changes
@@ -234,7 +234,7 @@ const (
 	NeedLive
 	// NeedConcurrency: the restart has to be counted against the limits on concurrent restarts.
 	NeedConcurrency
-	// NeedDiagnosis: nodes and events have to be read, to say why a rollout does not complete.
+	// NeedDiagnosis: events and further nodes have to be read, to say why a rollout does not complete.
 	NeedDiagnosis
 	// NeedBudgetPods: the Pods of the PodDisruptionBudgets that may allow no disruption have to be listed.
 	NeedBudgetPods

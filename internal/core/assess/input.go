@@ -6,7 +6,6 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -47,15 +46,7 @@ func newInput(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *
 
 	in.Progress.Record = status.Progress
 	in.RolloutFailed = facts.Rollout.FailedOn(facts.Revision)
-	in.NotReadyNodes = in.nodesWithMissingPods()
-	in.Baseline = in.baseline()
-	if len(in.NotReadyNodes) == 0 && !facts.Rollout.Complete && in.concernsOwnRestart() {
-		if unready := in.unreadyPods(); in.rollout().CompleteWithout(unready) {
-			in.UnrelatedNotReady = unready
-		}
-	}
-	in.RolloutDone = facts.Rollout.Complete || len(in.NotReadyNodes) > 0 || len(in.UnrelatedNotReady) > 0
-	return in.withSoak()
+	return in.withReadiness().withSoak()
 }
 
 func withoutObsoleteChecks(status *v1alpha1.KickRequestStatus, facts *Facts) *v1alpha1.KickRequestStatus {
@@ -75,31 +66,6 @@ func requiredChanges(facts *Facts, adoption Adoption) freshness.Changes {
 	return changes
 }
 
-// concernsOwnRestart reports whether the request is about the restart on the template: it follows that restart, or has ended with it.
-func (in *input) concernsOwnRestart() bool {
-	switch {
-	case in.Stamp != OnTemplate:
-		return false
-	case in.Stage.Ended():
-		return len(in.reopeningChanges()) == 0
-	default:
-		return in.Stage.Executing()
-	}
-}
-
-func (in *input) baseline() progress.Restart {
-	if !in.Stamp.Written() {
-		return progress.Restart{NotReadyNodes: in.NotReadyNodes}
-	}
-	return progress.Restart{
-		Before: in.Restart.Before, StartedAt: in.Restart.StartedAt.Time, Progress: in.status.Progress, NotReadyNodes: in.NotReadyNodes,
-		SoakingSince: ptr.Deref(in.Restart.SoakingSince, metav1.Time{}).Time,
-		OwesSoak:     in.Restart.Soaking && in.facts.Policy.CanarySoak() > 0, Succeeded: in.Stage == requeststatus.Succeeded,
-	}
-}
-
-func (in *input) unreadyPods() progress.UnreadyPods { return in.rollout().Unready(in.Baseline) }
-
 // restartOf returns the recorded restart. A removed stamp counts again if it is back before KICK has written its replacement.
 func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) (*v1alpha1.Rollout, StampState) {
 	record := status.CurrentRollout
@@ -113,21 +79,6 @@ func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) 
 	back.Stamp = facts.Stamp
 	back.Issued = true
 	return &back, OnTemplate
-}
-
-// nodesWithMissingPods names the nodes that are not ready, if the rollout would be complete without them. For a user who may not read
-// nodes, it uses the nodes that the request recorded when it ended.
-func (in *input) nodesWithMissingPods() []string {
-	switch pods := &in.facts.PodSummary; {
-	case pods.BlockedOnlyByNodes():
-		return pods.NotReadyNodes
-	case pods.NodesForbidden == "", !in.Stage.Ended(), in.Restart == nil:
-		return nil
-	case len(in.Restart.SilentNodes) < int(in.facts.Rollout.Missing):
-		return nil
-	default:
-		return in.Restart.SilentNodes
-	}
 }
 
 // evidence adds to the snapshot what the ledger and the request know.

@@ -76,7 +76,9 @@ func TestAUserWhoMayNotReadNodesGetsThoseOfTheEndedRequest(t *testing.T) {
 		r := newRestarted(v1alpha1.PhaseSucceeded, v1alpha1.KickPolicySpec{})
 		r.status.CurrentRollout.SilentNodes = []string{"node-1"}
 		r.facts.Rollout.Missing = tc.missing
-		r.facts.PodSummary = rollout.PodSummary{NodesForbidden: tc.forbidden}
+		r.facts.Nodes.Forbidden = tc.forbidden
+		r.facts.Revision = &rollout.Revision{Name: "web-2"}
+		r.facts.Pods = []freshness.Pod{{Name: "a", Origin: rollout.PodOrigin{Controller: "web-2"}}, {Name: "b", Node: "node-1", NotReady: true}}
 		if got := r.input().NotReadyNodes; !slices.Equal(got, tc.want) {
 			t.Errorf("%s: %v, want %v", name, got, tc.want)
 		}

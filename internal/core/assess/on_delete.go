@@ -9,35 +9,49 @@ func assessOnDelete(in *input) Assessment {
 		return needsRestart(in, in.is(Stale), in.undelivered(in.RequiredChanges))
 	}
 	changes := in.changesWithCovered()
-	unready := in.unreadyPods()
-	if !in.RolloutDone || len(in.undelivered(changes)) > 0 {
-		return awaitPods(in, unready.Counting())
+	if len(in.undelivered(changes)) > 0 {
+		return awaitPods(in, true)
 	}
 	a := upToDate(in, changes, ownCompletion(in))
-	if a.Situation != Fresh || !a.Completion.Restarted() {
+	podsAreReady := in.RolloutDone && len(in.Readiness.Counting) == 0
+	if podsAreReady || a.Situation == Draining {
 		return a
 	}
-	if counting := unready.Counting(); len(counting) > 0 {
-		a = awaitPods(in, counting)
-		a.AwaitedPods = counting
+	waiting := awaitPods(in, false)
+	if unblocked := waiting.Need == NeedNothing && waiting.Blocker == (progress.Blocker{}); unblocked && a.Situation == Soaking {
+		a.RecheckAt = waiting.RecheckAt
 		return a
 	}
-	a.Unverified.NotReadyPods = unready.Descriptions()
-	return a
+	return waiting
 }
 
-// awaitPods finds a new Pod that does not become ready, or is refused. Users must not be told to delete the healthy Pods then.
-func awaitPods(in *input, counting progress.UnreadyPods) Assessment {
+// Replacement is what the restart of an OnDelete workload waits for.
+type Replacement struct {
+	// OldPodsRemain is true while a Pod lacks a change.
+	OldPodsRemain bool
+	// AwaitedPods have to become ready before the restart ends, and before a user deletes another ready Pod.
+	AwaitedPods progress.UnreadyPods
+}
+
+// MayDeletePods reports whether the next step is that a user deletes an old Pod.
+func (r Replacement) MayDeletePods() bool { return r.OldPodsRemain && len(r.AwaitedPods) == 0 }
+
+// awaitPods finds what keeps a Pod from becoming ready, or from being created.
+func awaitPods(in *input, oldPodsRemain bool) Assessment {
+	pods := in.Readiness
 	a := in.is(AwaitingReplacement)
-	if len(counting) == 0 {
-		return a
+	a.Replacement = Replacement{OldPodsRemain: oldPodsRemain, AwaitedPods: pods.Counting}
+	absent := pods.Unready.Without(progress.AddedByScaling).AnyAbsent()
+	if absent { // Even if the Pod was absent before the restart, Kubernetes may not create the next Pod either.
+		a.Replacement.AwaitedPods = pods.Unready
 	}
-	onlyAbsent := counting[0].Name == "" && len(in.facts.Pods) < int(in.facts.Rollout.Replicas) && in.facts.Revision != nil
-	if onlyAbsent && !in.facts.Diagnosis.Checked {
+	switch {
+	case len(a.Replacement.AwaitedPods) == 0, in.facts.Revision == nil:
+		return a
+	case !in.facts.Diagnosis.Checked:
 		return in.needs(NeedDiagnosis)
 	}
-	a.Blocker.PodsRefused = onlyAbsent && in.facts.Diagnosis.PodsRefused
-	a.OverduePod = in.rollout().OverdueNewPod(counting)
+	a.Blocker = progress.Blocker{PodsRefused: absent && in.facts.Diagnosis.PodsRefused, BeforeGap: pods.PodBeforeGap()}
 	a.RecheckAt = in.now.Add(crashRecheckInterval)
 	return a
 }

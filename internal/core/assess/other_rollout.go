@@ -102,7 +102,7 @@ func withBlocker(in *input, a Assessment) Assessment {
 	// Under a tight quota, even a rollout that moves has Pods refused until an old Pod is gone.
 	a.Blocker.PodsRefused = in.facts.Diagnosis.PodsRefused && stalled
 	if stalled && in.followsOwnStamp() {
-		a.Blocker.StillDown = current.BlockingMember(in.unreadyPods())
+		a.Blocker.StillDown = in.Readiness.BlockingMember()
 	}
 	a.Standstill = a.Blocker != progress.Blocker{} && !current.NewPodNotReady()
 	// Such a rollout keeps its place in the concurrency limits. If the controller is down, all rollouts begin together when it is back.
@@ -129,7 +129,7 @@ func withCrashesOfCanary(in *input, a Assessment) Assessment {
 	if !in.IsCanary() || !in.Stamp.Gone() {
 		return a
 	}
-	a.Crashing = in.rollout().NewPodCrashing()
+	a.Crashing = in.Readiness.Crashing()
 	if in.rollout().NewPodNotReady() {
 		a.RecheckAt = timeutil.Earliest(a.RecheckAt, in.now.Add(crashRecheckInterval))
 	}

@@ -66,10 +66,12 @@ func assessInProgress(in *input) Assessment {
 	}
 	own := in.rollout()
 	check := own.CheckOwn(in.Progress.Record, in.Restart.StartedAt.Time)
-	crashing := own.NewPodCrashing()
+	crashing := in.Readiness.Crashing()
 	switch {
 	case check.NeedsDiagnosis, crashing && !in.facts.Diagnosis.Checked:
 		return in.needs(NeedDiagnosis)
+	case check.Stuck && in.mayResumeSoak(check.Record):
+		check.RecheckAt = in.now.Add(crashRecheckInterval)
 	case check.Stuck:
 		return assessOwnStuck(in.withProgress(check.Update))
 	}

@@ -45,18 +45,32 @@ func needsRestart(in *input, a Assessment, stale freshness.ChangeResults) Assess
 	return withCertificate(in, a, stale)
 }
 
-// healthOf describes the workload before a restart. KICK stays responsible for the Pods that its running restart has taken down. So it
-// does after a canary has failed, or the next restart would pass with the same broken Pod.
+// healthOf describes the workload before a restart. KICK stays responsible for the Pods that a running or failed restart has taken down,
+// and for those of a failed trial. Otherwise the next restart would succeed with the same broken Pod.
 func healthOf(in *input, stale freshness.ChangeResults) *v1alpha1.Health {
 	unfinished := !in.RolloutDone || in.facts.Rollout.OnDelete
-	if in.followsOwnStamp() && unfinished {
-		return in.rollout().HealthSince(in.Restart.Before)
+	running := in.followsOwnStamp() && unfinished
+	repeated := in.Stamp == Decided && in.Stage.Executing() // The record is that of this very restart.
+	if running || repeated || in.followsFailure() {
+		return in.rollout().HealthSince(in.Restart)
 	}
-	health := in.rollout().Health(stale.Changes())
+	health := in.rollout().Health(stale.Changes().Merge(in.recentChanges()))
 	if health != nil && len(in.facts.Trials.Suspect()) > 0 {
 		health.Starting = health.Unready
 	}
 	return health
+}
+
+// followsFailure reports whether the last restart has shown a failure, and has not succeeded since.
+func (in *input) followsFailure() bool {
+	history := in.status.History
+	return in.Stamp != NoStamp && len(history) > 0 && history[0].Failure != "" && history[0].Result != v1alpha1.ReasonSucceeded
+}
+
+// recentChanges returns the changes that somebody else may just have brought to the Pods, and that may have broken them.
+func (in *input) recentChanges() freshness.Changes {
+	older := freshness.Coverage{Through: in.now.Add(-in.facts.Policy.RolloutDeadline())}
+	return in.UncoveredChanges.Without(freshness.Coverage{Changes: in.facts.FirstReadChanges}).Without(older)
 }
 
 // nextRestartChanges returns the changes that a restart would deliver once the current rollout has ended.

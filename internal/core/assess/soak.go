@@ -2,6 +2,9 @@ package assess
 
 import (
 	"slices"
+	"time"
+
+	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -14,7 +17,7 @@ func (in input) withSoak() *input {
 	if !in.Stamp.Written() || !in.Restart.Soaking || !in.RolloutDone {
 		return &in
 	}
-	in.Soak = in.rollout().Soak(in.facts.Policy.CanarySoak(), in.Baseline)
+	in.Soak = in.Readiness.Soak(in.facts.Policy.CanarySoak())
 	hasPods := in.facts.Rollout.Replicas > 0 // Otherwise the workload may be scaled up again while its old Pods terminate.
 	if hasPods && !in.keepsOldPods() && !in.Soak.Pending() {
 		soaked := *in.Restart
@@ -28,6 +31,19 @@ func (in input) withSoak() *input {
 // other workloads would follow as soon as a crashing Pod is ready for a moment.
 func (in *input) owesSoak() bool {
 	return in.Stamp.Written() && in.Restart.Soaking && !in.RolloutDone && in.facts.Policy.CanarySoak() > 0
+}
+
+// mayResumeSoak reports whether a canary has only just lost a Pod. A soak makes no progress, so its length does not count toward the
+// rollout's deadline.
+func (in *input) mayResumeSoak(last *v1alpha1.Progress) bool {
+	replacedAll := last.Remaining == 0 && last.Available > 0
+	return in.owesSoak() && replacedAll && in.Readiness.OverduePod() == nil && !in.now.After(in.soakDeadline(last))
+}
+
+// soakDeadline is when a soak fails that keeps starting again. The last progress may be nil.
+func (in *input) soakDeadline(last *v1alpha1.Progress) time.Time {
+	since := timeutil.Latest(in.Restart.StartedAt.Time, ptr.Deref(last, v1alpha1.Progress{}).MadeAt.Time)
+	return since.Add(in.facts.Policy.RolloutDeadline() + in.facts.Policy.CanarySoak())
 }
 
 // assessSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
@@ -46,23 +62,18 @@ func assessSoak(in *input) Assessment {
 		a.MayFixPods = containerRestarted
 		return a
 	}
-	lastProgress := in.Restart.StartedAt.Time
-	if record := in.Progress.Record; record != nil {
-		lastProgress = timeutil.Latest(lastProgress, record.MadeAt.Time)
-	}
-	deadline := lastProgress.Add(in.facts.Policy.RolloutDeadline() + in.facts.Policy.CanarySoak())
-	if containerRestarted && !in.facts.Rollout.Paused && in.now.After(deadline) {
+	startsAgain := containerRestarted || in.Soak.OverduePod != ""
+	if startsAgain && !in.facts.Rollout.Paused && in.now.After(in.soakDeadline(in.Progress.Record)) {
 		return stuckWithDiagnosis(in)
 	}
 	return a
 }
 
-// progressBeforeSoak returns the stored progress. A slow rollout has none only if no leader has followed it. It then counts as having been
-// at its start until now.
+// progressBeforeSoak returns the stored progress. A rollout has none if it was fast, or if no leader has followed it. It then counts as
+// having been at its start until now.
 func progressBeforeSoak(in *input) *v1alpha1.Progress {
-	slow := in.now.After(in.Restart.StartedAt.Add(trackProgressAfter))
 	justCompleted := in.status.Ready().Reason == v1alpha1.ReasonRollingOut
-	if in.Progress.Record == nil && slow && justCompleted && in.facts.Revision != nil {
+	if in.Progress.Record == nil && justCompleted && in.facts.Revision != nil {
 		return &v1alpha1.Progress{Revision: in.facts.Revision.Name, MadeAt: in.Restart.StartedAt}
 	}
 	return in.Progress.Record

@@ -23,14 +23,14 @@ type State struct {
 	Stamp StampState
 
 	// RolloutDone is true if KICK has no Pod of the rollout left to wait for. The workload reports a complete rollout, or its missing
-	// Pods are all on NotReadyNodes, or are all UnrelatedNotReady.
+	// Pods are on NotReadyNodes or among UnrelatedNotReady.
 	RolloutDone bool
 	// NotReadyNodes names the nodes that are not ready, if the rollout would be complete without them.
 	NotReadyNodes []string
-	// UnrelatedNotReady are the missing Pods, if none of them counts against the restart.
+	// UnrelatedNotReady are the other missing Pods, if none of them counts against the restart.
 	UnrelatedNotReady progress.UnreadyPods
-	// Baseline is what the Pods are checked against: the record of Restart if its stamp was written, and otherwise only NotReadyNodes.
-	Baseline progress.Restart
+	// Readiness checks the unready Pods against Restart, if its stamp was written.
+	Readiness *progress.Readiness
 	// RolloutFailed is true if the workload's controller has given up on the current revision.
 	RolloutFailed bool
 	Progress      progress.Update

@@ -16,12 +16,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Snapshot holds the Pods and the current revision of a workload.
+// Snapshot holds the Pods of a workload, with their nodes and the current revision.
 type Snapshot struct {
 	// Pods are all Pods of the workload that have not finished, including the terminating ones.
 	Pods []Pod
 	// Revision is the revision of the current template, nil until the workload's controller has created it.
 	Revision *rollout.Revision
+	// Nodes are those that may explain why a Pod is not ready. Package progress says which to read.
+	Nodes rollout.Nodes
 }
 
 // Evidence is the input of a check.
@@ -105,7 +107,9 @@ func (e *Evidence) check(source sourceref.Source, at time.Time) *ChangeResult {
 			result.HasOlderPods = true
 		}
 		forPod := forOthers
-		forPod.acceptsSameSecond = e.AcceptsSameSecond && e.mayHaveComeWithDeploy(pod)
+		ofNewerRevision := newerRevision && e.Revision.Has(pod.Origin) && !pod.CreatedAt.Before(e.Revision.CreatedAt)
+		orderIsKnown := e.AcceptsSameSecond || ofNewerRevision
+		forPod.acceptsSameSecond = orderIsKnown && e.mayHaveComeWithDeploy(pod)
 		reason := pod.reasonFor(forPod)
 		if reason != NotAConsumer {
 			result.Pods = append(result.Pods, PodResult{Pod: pod, Reason: reason})

@@ -38,7 +38,7 @@ func checkArgoRelease(input Input) *Block {
 	}
 	advice := "a later change to any of the Rollout's Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with " +
 		"the current values"
-	if blocked := input.Eviction.BlockedMessage(); release.Failed && blocked != "" {
+	if blocked := input.Eviction.BlockedMessage(); blocked != "" {
 		advice += " once they can be evicted: " + blocked
 	}
 	state := fmt.Sprintf("the change to %s is part of the Rollout's release %s, which began at %s",

@@ -22,6 +22,8 @@ type Blocker struct {
 	Pod string
 	// StillDown names a Pod that was down before the restart. The workload's controller replaces no ready Pod until it is ready.
 	StillDown string
+	// BeforeGap names a Pod that is down. A StatefulSet with OnDelete does not create its missing Pods until that Pod is ready.
+	BeforeGap string
 }
 
 // Blocker finds what blocks an incomplete rollout. The changes are those that the Pods must have. The workload's status does not show
@@ -48,16 +50,6 @@ func (r *Rollout) Blocker(changes freshness.ChangeResults, evictionsBlocked bool
 		blocker.Pod = r.Pods[i].Name
 	}
 	return blocker, r.Now.Add(MaxDiagnoseAfter)
-}
-
-// BlockingMember names a Pod that keeps the rollout of a StatefulSet with the Parallel policy from replacing the other Pods. It is empty
-// unless every unready Pod was down before the restart too, because any other Pod may just be slow.
-func (r *Rollout) BlockingMember(unready UnreadyPods) string {
-	mayBeSlow := func(pod UnreadyPod) bool { return pod.Reason != DownBefore }
-	if !r.State.ParallelPods || r.State.Progress.Remaining == 0 || len(unready) == 0 || slices.ContainsFunc(unready, mayBeSlow) {
-		return ""
-	}
-	return unready[0].Name
 }
 
 // cannotStart reports whether a Pod does not start, whatever the sources contain.

@@ -13,7 +13,8 @@ const maxNotReady = 64
 
 // Health describes the workload before a restart for some changes. It is nil for a workload without replicas.
 func (r *Rollout) Health(changes freshness.Changes) *v1alpha1.Health {
-	health := &v1alpha1.Health{Replicas: r.State.Replicas}
+	readiness := r.Readiness(Restart{})
+	health := &v1alpha1.Health{Replicas: readiness.wanted}
 	switch {
 	case health.Replicas == 0:
 		return nil
@@ -21,18 +22,24 @@ func (r *Rollout) Health(changes freshness.Changes) *v1alpha1.Health {
 	case r.State.Missing == 0, r.State.Progress.Remaining > 0: // During a rollout, a Pod that is down may just be starting.
 		return health
 	}
-	for _, pod := range r.replicas(Restart{}) {
-		if !pod.NotReady || len(health.Unready) == maxNotReady {
-			continue
-		}
-		health.Unready = append(health.Unready, pod.StableIdentity)
-		if !r.hasFailed(pod.Pod) || mayHaveFailedOn(pod.Pod, changes) {
-			health.Starting = append(health.Starting, pod.StableIdentity)
-		}
+	for _, pod := range readiness.Unready {
+		failedByItself := pod.Reason == Failing && !readiness.mayBeBrieflyUnready(pod.Pod) && !mayHaveFailedOn(pod.Pod, changes)
+		addUnready(health, pod.StableIdentity, failedByItself)
+	}
+	return health
+}
+
+// addUnready keeps the lists sorted, and within their limit.
+func addUnready(health *v1alpha1.Health, identity string, failedByItself bool) {
+	if len(health.Unready) == maxNotReady {
+		return
+	}
+	health.Unready = append(health.Unready, identity)
+	if !failedByItself {
+		health.Starting = append(health.Starting, identity)
 	}
 	slices.Sort(health.Unready)
 	slices.Sort(health.Starting)
-	return health
 }
 
 // mayHaveFailedOn reports whether a Pod may be down because it has read a change ahead of the restart, for example after an eviction.
@@ -46,26 +53,24 @@ func mayHaveFailedOn(pod *freshness.Pod, changes freshness.Changes) bool {
 	return false
 }
 
-// HealthSince describes the workload before a restart that replaces a running one, whose Health may be nil. Only the Pods that were not
-// ready before the first restart, and still are not, stay on record.
-func (r *Rollout) HealthSince(first *v1alpha1.Health) *v1alpha1.Health {
-	if first == nil {
+// HealthSince describes the workload before a restart that follows a running or failed one, whose Health may be nil. Only the Pods that
+// were not ready before the first restart, and still are not, stay on record.
+func (r *Rollout) HealthSince(first *v1alpha1.Rollout) *v1alpha1.Health {
+	if first.Before == nil {
 		return nil
 	}
-	health := &v1alpha1.Health{Replicas: r.State.Replicas}
-	before := r.unreadyBefore(first)
-	for _, pod := range r.replicas(Restart{Before: first}) {
-		if !pod.NotReady || len(health.Unready) == maxNotReady {
-			continue
-		}
-		identity := pod.StableIdentity
-		switch {
+	readiness := r.Readiness(Restart{Before: first.Before, StartedAt: first.StartedAt.Time})
+	health := &v1alpha1.Health{Replicas: readiness.wanted}
+	before := readiness.predecessors()
+	for _, pod := range readiness.replicas {
+		switch identity := pod.StableIdentity; {
+		case pod.ready():
 		case before.failed[identity] > 0:
 			before.failed[identity]--
-			health.Unready = append(health.Unready, identity)
-		case pod.added, before.claim(pod.Pod):
-			health.Unready = append(health.Unready, identity)
-			health.Starting = append(health.Starting, identity)
+			addUnready(health, identity, true)
+		case pod.added, before.starting[identity] > 0:
+			before.starting[identity]--
+			addUnready(health, identity, false)
 		}
 	}
 	return health
@@ -74,8 +79,9 @@ func (r *Rollout) HealthSince(first *v1alpha1.Health) *v1alpha1.Health {
 // predecessors counts the Pods that were not ready before a restart, by their stable identity. Each explains one Pod after the restart.
 type predecessors struct{ failed, starting map[string]int }
 
-// unreadyBefore reads a Health, which may be nil. A ReplicaSet that is scaled down removes its unready Pods first, which explain nothing.
-func (r *Rollout) unreadyBefore(health *v1alpha1.Health) predecessors {
+// predecessors reads the restart's record. A ReplicaSet that is scaled down removes its unready Pods first, which explain nothing.
+func (r *Readiness) predecessors() predecessors {
+	health := r.restart.Before
 	p := predecessors{failed: map[string]int{}, starting: map[string]int{}}
 	if health == nil {
 		return p
@@ -87,7 +93,7 @@ func (r *Rollout) unreadyBefore(health *v1alpha1.Health) predecessors {
 		p.failed[identity]--
 		p.starting[identity]++
 	}
-	for range min(int(health.Replicas-r.State.Replicas), len(health.Unready)) {
+	for range min(int(health.Replicas-r.wanted), len(health.Unready)) {
 		p.claim(&freshness.Pod{})
 	}
 	return p

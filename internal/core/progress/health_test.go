@@ -43,7 +43,7 @@ func TestANotReadyMemberOfAStatefulSetIsNoScaleUp(t *testing.T) {
 func TestASecondRestartKeepsOnlyThePodsThatHaveStayedDown(t *testing.T) {
 	first := &v1alpha1.Health{Replicas: 3, Unready: []string{"web-0", "web-1"}}
 	want := &v1alpha1.Health{Replicas: 4, Unready: []string{"web-1", "web-3"}, Starting: []string{"web-3"}}
-	if diff := cmp.Diff(want, replaced(v1alpha1.StatefulSet, "RCCN").HealthSince(first)); diff != "" {
+	if diff := cmp.Diff(want, replaced(v1alpha1.StatefulSet, "RCCN").HealthSince(&v1alpha1.Rollout{Before: first})); diff != "" {
 		t.Error(diff)
 	}
 }

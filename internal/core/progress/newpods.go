@@ -33,44 +33,9 @@ func (r *Rollout) AllPodsNew() bool {
 	return !slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return !r.Revision.Has(pod.Origin) })
 }
 
-// NewPodCrashing reports whether a new Pod is crashing, and is not expected to recover. Some programs exit until a proxy beside them is
-// up. So once a new Pod is ready, the others get time to become ready too. A Pod that crashes after it was ready gets none.
-func (r *Rollout) NewPodCrashing() bool {
-	allowed := r.recoveryTime()
-	return r.anyNew(func(pod *freshness.Pod) bool {
-		wasReady := pod.NotReadySince.After(pod.StartedAt)
-		mayRecover := allowed > 0 && !wasReady && r.Now.Before(pod.ScheduledAt.Add(allowed))
-		return pod.Crashing && !mayRecover
-	})
-}
-
-// recoveryTime is how long after its scheduling a new Pod may still exit on its way to becoming ready, zero if no new Pod is ready.
-func (r *Rollout) recoveryTime() time.Duration {
-	var took []time.Duration
-	for i := range r.Pods {
-		if pod := &r.Pods[i]; r.isNew(pod) && !pod.NotReady {
-			took = append(took, pod.StableSince.Sub(pod.ScheduledAt))
-		}
-	}
-	if len(took) == 0 {
-		return 0
-	}
-	return max(minStartupTime, min(slices.Min(took)*3/2, r.Deadline/2))
-}
-
 // NewPodNotReady reports whether a new Pod is not ready.
 func (r *Rollout) NewPodNotReady() bool {
 	return r.anyNew(func(pod *freshness.Pod) bool { return pod.NotReady })
-}
-
-// OverdueNewPod names a new Pod among some unready ones that has had a whole deadline, empty for none.
-func (r *Rollout) OverdueNewPod(among UnreadyPods) string {
-	for i := range r.Pods {
-		if pod := &r.Pods[i]; r.isNew(pod) && among.has(pod) && !r.Now.Before(pod.CreatedAt.Add(r.Deadline)) {
-			return pod.Name
-		}
-	}
-	return ""
 }
 
 // KeptPodsSince reports whether a Pod of another revision has been there since before some time, and is not terminating.

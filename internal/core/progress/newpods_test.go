@@ -34,30 +34,3 @@ func TestAChangeMayFixOnlyNewPodsThatHaveRunAndFail(t *testing.T) {
 		}
 	}
 }
-
-func TestANewPodMayExitOnItsWayToBecomingReadyOnceAnotherIsReady(t *testing.T) {
-	for name, tc := range map[string]struct {
-		age, otherTook  time.Duration
-		otherRevision   string
-		wasReady, alarm bool
-	}{
-		"it has just started":       {age: 5 * time.Second, otherRevision: "web-2"},
-		"only an old Pod is ready":  {age: 5 * time.Second, otherRevision: "web-1", alarm: true},
-		"it was ready before":       {age: 5 * time.Second, otherRevision: "web-2", wasReady: true, alarm: true},
-		"it does not recover":       {age: time.Minute, otherRevision: "web-2", alarm: true},
-		"the other was as slow":     {age: time.Minute, otherRevision: "web-2", otherTook: time.Minute},
-		"half the deadline is over": {age: deadline / 2, otherRevision: "web-2", otherTook: deadline, alarm: true},
-	} {
-		pod := notReadyPod("web-b", "web-2", freshness.Health{Crashing: true, StartedAt: ago(tc.age)})
-		pod.ScheduledAt = ago(tc.age)
-		pod.NotReadySince = ago(tc.age)
-		if tc.wasReady {
-			pod.NotReadySince = noon
-		}
-		other := freshness.Pod{ScheduledAt: ago(time.Hour), Health: freshness.Health{StableSince: ago(time.Hour - tc.otherTook)}}
-		other.Origin.Controller = tc.otherRevision
-		if got := newRollout(other, pod).NewPodCrashing(); got != tc.alarm {
-			t.Errorf("%s: got %t", name, got)
-		}
-	}
-}

@@ -128,38 +128,46 @@ func (r *Rollout) advancedSince(stored *v1alpha1.Progress) bool {
 	return counts.AdvancedSince(countsOf(stored))
 }
 
-// checkStalled checks a rollout whose counts have not moved for a while. Its Pods may show steps that the counts hide.
+// checkStalled checks a rollout whose counts have not moved for a while.
 func (r *Rollout) checkStalled(result Result) Result {
 	if !r.Diagnosed {
 		return Result{NeedsDiagnosis: true}
 	}
-	pods := r.PodSummary
-	record := *result.Record
-	result.Record = &record
-	if pods.Ready > record.Available {
-		record.Available = pods.Ready
-		record.MadeAt = metav1.NewMicroTime(timeutil.LatestNotInFuture(r.Now, record.MadeAt.Time, pods.ProgressedAt))
-	}
-	if r.Now.Before(pods.GracePeriodEnd) {
-		// An old Pod is terminating, so the deadline starts again. The next check comes well before it.
-		record.MadeAt = metav1.NewMicroTime(r.Now)
+	result.Record = r.withHiddenSteps(*result.Record)
+	if oldPodIsStopping := r.Now.Before(r.PodSummary.GracePeriodEnd); oldPodIsStopping {
 		result.Minor = true
 		result.RecheckAt = r.Now.Add(r.Deadline / 2)
 		return result
 	}
-	if pods.GracePeriodEnd.After(record.MadeAt.Time) { // This timestamp is lost when the Pod is gone.
-		record.MadeAt = metav1.NewMicroTime(pods.GracePeriodEnd)
-	}
-	deadline := timeutil.LatestNotInFuture(r.Now, record.MadeAt.Time).Add(r.Deadline)
-	if r.Revision == nil && record.Revision != "" { // Somebody has changed the workload since, perhaps just now and to fix it.
-		deadline = deadline.Add(r.Deadline)
-	}
-	result.Stuck = !r.Now.Before(deadline)
-	result.RecheckAt = r.Now.Add(r.Deadline / 3) // The diagnosis may change.
-	if deadline.Before(result.RecheckAt) {
-		result.RecheckAt = deadline
-	}
+	stuckAt := r.stuckAt(result.Record)
+	nextDiagnosis := r.Now.Add(r.Deadline / 3)
+	result.Stuck = !r.Now.Before(stuckAt)
+	result.RecheckAt = timeutil.Earliest(stuckAt, nextDiagnosis)
 	return result
+}
+
+// withHiddenSteps adds the two kinds of progress that only the Pods show: a new Pod has become ready, or an old Pod has been terminating
+// within its grace period.
+func (r *Rollout) withHiddenSteps(record v1alpha1.Progress) *v1alpha1.Progress {
+	pods := r.PodSummary
+	if pods.Ready > record.Available {
+		record.Available = pods.Ready
+		record.MadeAt = metav1.NewMicroTime(timeutil.LatestNotInFuture(r.Now, record.MadeAt.Time, pods.ProgressedAt))
+	}
+	if pods.GracePeriodEnd.After(record.MadeAt.Time) {
+		record.MadeAt = metav1.NewMicroTime(timeutil.Earliest(r.Now, pods.GracePeriodEnd))
+	}
+	return &record
+}
+
+// stuckAt is one deadline after the last progress. A template that is newer than the record gets a second one, because somebody may have
+// written it just now, to fix the rollout.
+func (r *Rollout) stuckAt(record *v1alpha1.Progress) time.Time {
+	at := timeutil.LatestNotInFuture(r.Now, record.MadeAt.Time).Add(r.Deadline)
+	if templateIsNewer := r.Revision == nil && record.Revision != ""; templateIsNewer {
+		return at.Add(r.Deadline)
+	}
+	return at
 }
 
 // progressTimeAfter returns the time of a step that followed an earlier step and is not stored. A check may come long after the step.
@@ -184,4 +192,9 @@ func newRecord(revision string, counts rollout.Progress, at time.Time) *v1alpha1
 
 func countsOf(record *v1alpha1.Progress) rollout.Progress {
 	return rollout.Progress{Updated: record.Replaced, Available: record.Available, Remaining: record.Remaining}
+}
+
+// replacedAll reports whether the rollout had created all its Pods by the time of the record.
+func (r *Rollout) replacedAll(record *v1alpha1.Progress) bool {
+	return record.Remaining == 0 && record.Replaced >= r.State.Replicas
 }

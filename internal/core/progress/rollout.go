@@ -1,5 +1,6 @@
 // Package progress answers whether a rollout moves: when it last made progress, whether it is stuck, what its new Pods show, and whether
-// a canary's soak is over. It takes plain values. It knows nothing of policies, and package assess decides what follows from its answers.
+// a canary's soak is over. Rollout has the rules for progress, and Readiness those for Pods that are not ready. The package takes plain
+// values. It knows nothing of policies, and package assess decides what follows from its answers.
 package progress
 
 import (
@@ -17,7 +18,7 @@ type Rollout struct {
 	freshness.Snapshot
 	// PodSummary describes the Pods while the rollout is incomplete.
 	PodSummary rollout.PodSummary
-	// Diagnosed is true once the nodes and events have been read, which completes PodSummary.
+	// Diagnosed is true once KICK has looked for the cause of a delay, in the events and in the nodes of all unready Pods.
 	Diagnosed bool
 	// WorkloadCreatedAt is when the workload was created.
 	WorkloadCreatedAt time.Time

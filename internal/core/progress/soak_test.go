@@ -34,11 +34,11 @@ func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 		"it did so during the rollout":         {second: stableFor(20 * time.Second), restart: Restart{Before: scaled.Before}, want: Soak{EndsAt: noon.Add(40 * time.Second)}},
 		"the added Pod has crashed":            {second: betweenCrashes, restart: scaled, want: Soak{EndsAt: noon.Add(40 * time.Second), RestartedPod: "web-20s"}},
 		"a container has restarted":            {second: crashed, want: Soak{EndsAt: noon.Add(time.Minute), RestartedPod: "web-b"}},
-		"that Pod does not count":              {second: crashed, restart: Restart{NotReadyNodes: []string{"lost"}}},
+		"that Pod does not count":              {second: crashed, restart: Restart{RecordedNodes: []string{"lost"}}},
 		"a Pod may still become ready in time": {second: notReadyFor(deadline + length), want: Soak{EndsAt: noon.Add(time.Minute)}},
 		"it has had its time":                  {second: notReadyFor(deadline + time.Minute), want: Soak{EndsAt: noon.Add(time.Minute), OverduePod: "web-b"}},
 	} {
-		if got := newRollout(tc.second, stableFor(time.Hour)).Soak(length, tc.restart); got != tc.want {
+		if got := soakOf(length, tc.restart, tc.second, stableFor(time.Hour)); got != tc.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
 		}
 	}
@@ -47,28 +47,13 @@ func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 func TestAPodThatHasLastedSinceItsContainerRestartedIsNotNamed(t *testing.T) {
 	recovered := freshness.Pod{Name: "web-a", Health: freshness.Health{Restarted: true, StableSince: ago(time.Hour)}}
 	replacement := freshness.Pod{Name: "web-b", CreatedAt: noon, Health: freshness.Health{StableSince: noon}}
-	if got := newRollout(recovered, replacement).Soak(time.Minute, Restart{}); !got.Pending() || got.RestartedPod != "" {
+	if got := soakOf(time.Minute, Restart{}, recovered, replacement); !got.Pending() || got.RestartedPod != "" {
 		t.Errorf("got %+v", got)
 	}
 }
 
-func TestWithOnDeleteTheSoakSaysWhenItIsOverdue(t *testing.T) {
-	r := newRollout(freshness.Pod{Name: "web-a", CreatedAt: ago(deadline), NotReady: true}, freshness.Pod{Name: "web-b", CreatedAt: ago(time.Hour)})
-	r.State.OnDelete = true
-	if got := r.Soak(59*time.Second, Restart{}); !got.OverdueAt.Equal(noon.Add(time.Minute)) || got.OverduePod != "" {
-		t.Errorf("got %+v", got)
-	}
-}
-
-func TestAnOldPodThatDoesNotTerminateMakesTheSoakOverdue(t *testing.T) {
-	for sinceGracePeriod, want := range map[time.Duration]Soak{
-		deadline:               {EndsAt: noon.Add(time.Minute), OverdueAt: noon.Add(time.Minute)},
-		deadline + time.Minute: {EndsAt: noon.Add(time.Minute), OverduePod: "web-a", OverduePodTerminating: true},
-	} {
-		r := newRollout(freshness.Pod{Name: "web-a", CreatedAt: ago(time.Hour), GracePeriodEnd: ago(sinceGracePeriod)})
-		r.State.OnDelete = true
-		if got := r.Soak(59*time.Second, Restart{}); got != want {
-			t.Errorf("%s after the grace period: got %+v, want %+v", sinceGracePeriod, got, want)
-		}
-	}
+func soakOf(length time.Duration, restart Restart, pods ...freshness.Pod) Soak {
+	r := newRollout(pods...)
+	r.State.Replicas = int32(len(pods))
+	return r.Readiness(restart).Soak(length)
 }

@@ -3,58 +3,65 @@ package progress
 import (
 	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// Where nodes come and go all the time, some Pod is always starting, and the workload's status never shows a complete rollout.
+// turnover is for a workload whose Pods come and go all the time. Some Pod is always starting there, so its status never shows a complete
+// rollout. The zero value explains no Pod.
+type turnover struct {
+	applies bool
+	// provenAt is the creation of a Pod that came after the restart and became ready. It is zero if the restart has already succeeded.
+	provenAt time.Time
+}
 
-// turnover returns the test for a starting Pod that came well after a restart had replaced its last Pod. That alone is also true if
-// somebody deletes a broken Pod. So the Pod must run on a new node, or follow a later Pod that has become ready.
-func (r *Rollout) turnover(restart Restart) func(*freshness.Pod) bool {
+// explains reports whether a starting Pod is part of the turnover. A member of a StatefulSet never is: it has its own data, and may fail
+// where the others work.
+func (t turnover) explains(pod *freshness.Pod) bool {
+	return t.applies && pod.Name != "" && !hasOrdinal(pod) && pod.CreatedAt.After(t.provenAt)
+}
+
+// turnover needs more than a late Pod, which also appears if somebody deletes a broken one. Another late Pod must have become ready first.
+func (r *Readiness) turnover() turnover {
+	switch {
+	case r.restart.OwesSoak: // Each further Pod would start the soak again, with no deadline.
+		return turnover{}
+	case !r.mostReadyAndNoneFaulty():
+		return turnover{}
+	case r.restart.Succeeded:
+		return turnover{applies: true}
+	case !r.replacedAllAWhileAgo():
+		return turnover{}
+	}
 	var newestReady time.Time
-	for i := range r.Pods {
-		if pod := &r.Pods[i]; r.isNew(pod) && !pod.NotReady {
+	for _, pod := range r.replicas {
+		if pod.ready() && r.rollout.isNew(pod.Pod) {
 			newestReady = timeutil.Latest(newestReady, pod.CreatedAt)
 		}
 	}
-	healthy := r.mostReadyAndNoneFaulty()
-	record := restart.Progress
-	return func(pod *freshness.Pod) bool {
+	return turnover{applies: newestReady.After(r.restart.Progress.MadeAt.Time), provenAt: newestReady}
+}
+
+// replacedAllAWhileAgo reports whether the last step on record has replaced the last Pod of the current revision, and is not recent.
+func (r *Readiness) replacedAllAWhileAgo() bool {
+	record := r.restart.Progress
+	current := r.rollout.Revision
+	return r.rollout.Stalled(record) && current != nil && record.Revision == current.Name && r.rollout.replacedAll(record)
+}
+
+func (r *Readiness) mostReadyAndNoneFaulty() bool {
+	var ready, starting int
+	for _, pod := range r.replicas {
+		mayCrashAgain := pod.Restarted && r.rollout.Now.Before(pod.StableSince.Add(max(minStartupTime, pod.ReadyAfter)))
 		switch {
-		case !healthy, pod.Name == "":
+		case pod.lostNode, pod.Name == "":
+		case mayCrashAgain, r.rollout.isDown(pod.Pod):
 			return false
-		case hasOrdinal(pod): // A member of a StatefulSet has its own data, and may fail where the others work.
-			return false
-		case restart.OwesSoak: // Each further Pod would start the soak again, with no deadline.
-			return false
-		case restart.Succeeded:
-			return true
-		case r.Revision == nil, !r.Stalled(record), record.Revision != r.Revision.Name, !r.replacedAll(record):
-			return false
-		}
-		followsReadyPod := newestReady.After(record.MadeAt.Time) && pod.CreatedAt.After(newestReady)
-		return followsReadyPod || r.nodeJoinedAfter(pod, record.MadeAt.Time)
-	}
-}
-
-func (r *Rollout) mostReadyAndNoneFaulty() bool {
-	var unready int32
-	for i := range r.Pods {
-		pod := &r.Pods[i]
-		mayCrashAgain := pod.Restarted && r.Now.Before(pod.StableSince.Add(max(minStartupTime, pod.ReadyAfter)))
-		if r.isDown(pod) || mayCrashAgain {
-			return false
-		}
-		if pod.NotReady {
-			unready++
+		case pod.NotReady:
+			starting++
+		case r.rollout.isNew(pod.Pod):
+			ready++
 		}
 	}
-	return r.PodSummary.Ready > unready
-}
-
-// replacedAll reports whether the rollout had created all its Pods by the time of the record.
-func (r *Rollout) replacedAll(record *v1alpha1.Progress) bool {
-	return record.Remaining == 0 && record.Replaced >= r.State.Replicas
+	return ready > starting
 }

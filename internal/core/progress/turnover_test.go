@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -19,25 +20,24 @@ func TestARestartDoesNotWaitForPodsThatKeepComingAfterIt(t *testing.T) {
 		"its node is new": {func(r *Rollout) {
 			noLaterPodIsReady(r)
 			r.Pods[2].StableIdentity = "node"
-			r.PodSummary.NodeCreatedAt = map[string]time.Time{"node": noon}
+			r.Nodes.ByName = map[string]rollout.Node{"node": {CreatedAt: noon}}
 		}, true},
 		"a later Pod has overtaken it":   {func(r *Rollout) { r.Pods[2].CreatedAt = ago(40 * time.Second) }, false},
 		"the last replacement is recent": {func(r *Rollout) { r.Now = ago(time.Second) }, false},
 		"it crashes":                     {func(r *Rollout) { r.Pods[2].Failing = true }, false},
 		"another is between two crashes": {func(r *Rollout) { r.Pods[0].Health = freshness.Health{Restarted: true, StableSince: noon} }, false},
-		"an old Pod runs":                {func(r *Rollout) { r.PodSummary.HasOldPods = true }, false},
+		"an old Pod runs":                {func(r *Rollout) { r.Pods = append(r.Pods, freshness.Pod{Name: "web-old"}) }, false},
 		"the template has changed":       {func(r *Rollout) { r.Revision.Name = "web-3" }, false},
 		"a StatefulSet":                  {func(r *Rollout) { r.Pods[2].StableIdentity = "web-c" }, false},
 	} {
 		origin := rollout.PodOrigin{Controller: "web-2"}
-		r := newRollout(freshness.Pod{Origin: origin}, freshness.Pod{Origin: origin, CreatedAt: ago(30 * time.Second)},
+		r := newRollout(freshness.Pod{Name: "web-a", Origin: origin}, freshness.Pod{Name: "web-b", Origin: origin, CreatedAt: ago(30 * time.Second)},
 			notReadyPod("web-c", "web-2", freshness.Health{}))
 		r.State = rollout.State{Replicas: 3, Missing: 1, OnlyMissingPods: true}
-		r.PodSummary = rollout.PodSummary{Ready: 2}
 		r.Pods[2].CreatedAt = noon
 		tc.edit(r)
 		record := newRecord("web-2", rollout.Progress{Updated: 3, Available: 2}, ago(time.Minute))
-		if done := r.CompleteWithout(r.Unready(Restart{Progress: record})); done != tc.done {
+		if done := r.Readiness(Restart{Before: &v1alpha1.Health{Replicas: 3}, Progress: record}).RolloutDone(); done != tc.done {
 			t.Errorf("%s: done is %t", name, done)
 		}
 	}

@@ -48,7 +48,8 @@ func TestEachUnreadyPodGetsItsReason(t *testing.T) {
 		r.PodSummary.ProgressedAt = noon
 	}
 	soaking := func(_ *Rollout, r *Restart) { r.SoakingSince = ago(time.Hour) }
-	newNode := func(r *Rollout, _ *Restart) { r.PodSummary.NodeCreatedAt = map[string]time.Time{"node-1": noon} }
+	newNode := func(r *Rollout, _ *Restart) { r.Nodes.ByName = map[string]rollout.Node{"node-1": {CreatedAt: noon}} }
+	lostNode := func(r *Rollout, _ *Restart) { r.Nodes.ByName = map[string]rollout.Node{"node-2": {NotReady: true}} }
 	// Each workload had three Pods before its restart.
 	for name, tc := range map[string]struct {
 		kind v1alpha1.WorkloadKind
@@ -83,7 +84,9 @@ func TestEachUnreadyPodGetsItsReason(t *testing.T) {
 		"it starts on an old node":             {daemonSet, "RRRP", newNode, []Reason{Starting}},
 		"it does not fit on an old node":       {daemonSet, "RNRR", nil, []Reason{Starting}},
 		"some node lacks its Pod":              {daemonSet, "RRR-", nil, []Reason{Starting}},
-		"its node is down":                     {daemonSet, "RRC", func(_ *Rollout, r *Restart) { r.NotReadyNodes = []string{"node-2"} }, []Reason{NodeNotReady}},
+		"its node is down":                     {daemonSet, "RRS", lostNode, []Reason{NodeNotReady}},
+		"it had crashed by then":               {daemonSet, "RRC", lostNode, []Reason{Failing}},
+		"a new node has replaced an old one":   {daemonSet, "RPR", newNode, []Reason{AddedByScaling}},
 	} {
 		r := replaced(tc.kind, tc.pods)
 		restart := Restart{Before: &v1alpha1.Health{Replicas: 3}, StartedAt: ago(time.Hour)}
@@ -91,7 +94,7 @@ func TestEachUnreadyPodGetsItsReason(t *testing.T) {
 			tc.edit(r, &restart)
 		}
 		var got []Reason
-		for _, pod := range r.Unready(restart) {
+		for _, pod := range r.Readiness(restart).Unready {
 			got = append(got, pod.Reason)
 		}
 		if diff := cmp.Diff(tc.want, got); diff != "" {
@@ -100,16 +103,44 @@ func TestEachUnreadyPodGetsItsReason(t *testing.T) {
 	}
 }
 
-func TestARolloutIsCompleteWithoutThePodsThatDoNotCount(t *testing.T) {
-	for reason, want := range map[Reason]bool{
-		Failing: false, Starting: false, MayRecover: false, NodeNotReady: true, AddedByScaling: true, DownBefore: true, Turnover: true,
+func TestARolloutIsDoneWithoutThePodsThatDoNotCount(t *testing.T) {
+	old := func(i int) func(*Rollout) { return func(r *Rollout) { r.Pods[i].Origin.Controller = "web-1" } }
+	uncounted := func(r *Rollout) {
+		r.State.Misscheduled = 1
+		r.State.Replicas--
+		r.State.Missing--
+		r.State.Complete = r.State.Missing == 0
+	}
+	// The first Pod's node is down, and the DaemonSet had three Pods before its restart.
+	for name, tc := range map[string]struct {
+		pods string
+		edit func(*Rollout)
+		done bool
+	}{
+		"only that Pod is missing": {"SRR", nil, true},
+		"it is an old one":         {"SRR", old(0), true},
+		"it does not terminate": {"SRR", func(r *Rollout) {
+			r.Pods[0].NotReady = false
+			r.Pods[0].GracePeriodEnd = ago(time.Minute)
+		}, true},
+		"an added Pod is missing too":      {"SRRN", nil, true},
+		"another Pod is starting":          {"SRS", nil, false},
+		"another Pod is old":               {"SRR", old(1), false},
+		"another Pod does not exist":       {"SR-", nil, false},
+		"another Pod is not available yet": {"SRR", func(r *Rollout) { r.State.Missing++ }, false},
+		"no Pod is ready":                  {"S", nil, false},
+		"the status leaves the node out":   {"SRR", uncounted, true},
+		"that hides no absent Pod":         {"SR-", uncounted, false},
+		"nor an earlier crash":             {"CRR", uncounted, false},
+		"nor the loss of the only Pod":     {"S", uncounted, false},
 	} {
-		r := replaced(v1alpha1.Deployment, "RRN")
-		if got := r.CompleteWithout(UnreadyPods{{Reason: reason}}); got != want {
-			t.Errorf("%s: got %t", reason, got)
+		r := replaced(v1alpha1.DaemonSet, tc.pods)
+		r.Nodes.ByName = map[string]rollout.Node{"node-0": {NotReady: true}}
+		if tc.edit != nil {
+			tc.edit(r)
 		}
-		if r.State.Missing++; r.CompleteWithout(UnreadyPods{{Reason: reason}}) {
-			t.Errorf("%s: complete, although another Pod is not available yet", reason)
+		if got := r.Readiness(Restart{Before: &v1alpha1.Health{Replicas: 3}}).RolloutDone(); got != tc.done {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }

@@ -35,6 +35,7 @@ func decisionWith(edits ...func(*decision)) decision {
 	for _, edit := range edits {
 		edit(&d)
 	}
+	d.Readiness = d.facts.RolloutAt(d.now).Readiness(progress.Restart{})
 	return d
 }
 
@@ -62,7 +63,8 @@ func TestWhatAStepAboutARunningRestartSays(t *testing.T) {
 	evicts := func(d *decision) { d.facts.Rollout.RestartsByEviction = true }
 	oldPodStays := func(d *decision) {
 		d.facts.Rollout.OnDelete = true
-		d.Soak = progress.Soak{OverduePod: "db-0", OverduePodTerminating: true}
+		d.facts.Rollout.Replicas = 1
+		d.facts.Pods = []freshness.Pod{{Name: "db-0", StableIdentity: "db-0", GracePeriodEnd: decidedAt.Add(-time.Hour)}}
 	}
 	for want, step := range map[string]Step{
 		"Executing/RollingOut: the Pods":                 decisionWith(following, suspended, func(d *decision) { d.MayFixPods = true }).interrupt(),

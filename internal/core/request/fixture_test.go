@@ -61,7 +61,7 @@ func newFixture(t *testing.T) *fixture {
 	f.facts.CreatedAt = at(-60)
 	f.facts.Rollout.Complete = true
 	f.startPods(1)
-	f.podSummary = rollout.PodSummary{ProgressedAt: at(1), OtherPodsMissing: true}
+	f.podSummary = rollout.PodSummary{ProgressedAt: at(1)}
 	f.manage(false)
 	return f
 }
@@ -105,12 +105,9 @@ func (f *fixture) readPods() []freshness.Pod {
 // gathered returns the facts with the snapshot, which the controller leaves out for an idle workload.
 func (f *fixture) gathered() assess.Facts {
 	facts := f.facts
-	facts.Snapshot = freshness.Snapshot{Pods: f.readPods(), Revision: f.readRevision()}
+	facts.Snapshot = freshness.Snapshot{Pods: f.readPods(), Revision: f.readRevision(), Nodes: f.facts.Nodes}
 	if !facts.Rollout.Complete {
 		facts.PodSummary = f.podSummary
-		// The nodes come with the diagnosis.
-		facts.PodSummary.NotReadyNodes = nil
-		facts.PodSummary.NodesForbidden = ""
 	}
 	return facts
 }

@@ -50,19 +50,6 @@ func podsCrashingMessage(facts *assess.Facts) string {
 		"if the new value is the cause, fix the Secret or ConfigMap and KICK restarts the workload again")
 }
 
-const onDeleteAdvice = "fix the cause, and delete the Pod unless it recovers, because the update strategy is OnDelete"
-
-// soakOverdueMessage takes a Pod and what it fails to do.
-func soakOverdueMessage(pod, goal string) string {
-	return textutil.JoinParts(fmt.Sprintf("Pod %s of this canary does not %s, so the workloads that wait for it do not restart", pod, goal),
-		onDeleteAdvice)
-}
-
-func soakCannotStartMessage(pod string) string {
-	return textutil.JoinParts("the old Pod "+pod+" of this canary is still terminating, so no new Pod has started and the workloads "+
-		"that wait for the canary do not restart", "check the Pod's node and finalizers")
-}
-
 func (d decision) stampRemovedMessage() string {
 	return textutil.JoinParts(removalMessage(d.facts)+", and KICK sets it again if Pods are still stale",
 		removalCause(d.facts, d.Restart.Stamp))
@@ -117,10 +104,10 @@ func removalCause(facts *assess.Facts, stamp string) string {
 // rolloutMessage describes the progress of a rollout and what is known to block it.
 func rolloutMessage(facts *assess.Facts) string {
 	parts := []string{facts.Rollout.Message}
-	if summary := facts.PodSummary; summary.NodesForbidden != "" {
-		parts = append(parts, "the Pods' nodes were not checked: "+summary.NodesForbidden)
-	} else if len(summary.NotReadyNodes) > 0 {
-		parts = append(parts, "nodes that are not ready: "+textutil.JoinShort(summary.NotReadyNodes))
+	if facts.Nodes.Forbidden != "" {
+		parts = append(parts, "the Pods' nodes were not checked: "+facts.Nodes.Forbidden)
+	} else if nodes := facts.Nodes.NotReady(); len(nodes) > 0 {
+		parts = append(parts, "nodes that are not ready: "+textutil.JoinShort(nodes))
 	}
 	if facts.Diagnosis.Text != "" {
 		parts = append(parts, facts.Diagnosis.Text)

@@ -98,7 +98,7 @@ func (d decision) step() Step {
 		step.Claim = restartOf(d).concurrencyClaim(step.RecheckAt)
 		step.Claim.Standstill = d.Standstill && requeststatus.StageOf(&step.Status) == requeststatus.RollingOut
 	}
-	step.RecheckAt = timeutil.Earliest(step.RecheckAt, timeutil.Earliest(d.Soak.EndsAt, d.Soak.OverdueAt))
+	step.RecheckAt = timeutil.Earliest(step.RecheckAt, d.Soak.EndsAt)
 	changed := step.Status
 	if d.Progress.Minor {
 		changed.Progress = d.before.Progress
@@ -300,25 +300,6 @@ func (d decision) awaitResume() Step {
 	return d.withCertificateWarning(step)
 }
 
-func (d decision) awaitReplacement() Step {
-	message := "KICK has set the restartedAt annotation, but the update strategy is OnDelete: delete the old Pods to finish the restart"
-	switch {
-	case d.Blocker.PodsRefused:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.blockerMessage())
-	case d.OverduePod != "" && d.Restart.Soaking:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.OverduePod, "become ready"))
-	case d.OverduePod != "":
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked,
-			textutil.JoinParts("the new Pod "+d.OverduePod+" does not become ready", onDeleteAdvice))
-	case len(d.AwaitedPods) > 0:
-		message = "the old Pods are gone, and the restart finishes when these are ready: " +
-			textutil.JoinShort(d.AwaitedPods.Descriptions())
-	case !d.RolloutDone:
-		message = "the update strategy is OnDelete, so the restart finishes when you have deleted all old Pods: " + d.facts.Rollout.Message
-	}
-	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
-}
-
 // cancelRestart stops a restart that stalls the controller of Argo Rollouts. The gate blocks the next restart for the same reason.
 func (d decision) cancelRestart() Step {
 	step := d.wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked,
@@ -332,6 +313,11 @@ func (d decision) failStuckRollout() Step {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded, fmt.Sprintf(
 			"the new Pods of this canary never stayed ready for the soak time of %s: a container of Pod %s keeps restarting",
 			d.facts.Policy.CanarySoak(), pod))
+	}
+	if d.Restart.Soaking && d.Restart.SoakingSince != nil {
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded, textutil.JoinParts(fmt.Sprintf(
+			"the Pods of this canary never stayed ready for the soak time of %s, which starts again when a Pod is replaced",
+			d.facts.Policy.CanarySoak()), rolloutMessage(d.facts)))
 	}
 	if d.RolloutFailed && d.facts.Rollout.RestartsByEviction {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Rollout has not replaced its Pods: "+rolloutMessage(d.facts))

@@ -99,7 +99,7 @@ func TestMinorProgressCostsFewWrites(t *testing.T) {
 func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 	f := restarting(t)
 	f.facts.Rollout = rolloutProgress(0, 0)
-	f.podSummary = rollout.PodSummary{OtherPodsMissing: true, GracePeriodEnd: f.now.Add(time.Hour)}
+	f.podSummary = rollout.PodSummary{GracePeriodEnd: f.now.Add(time.Hour)}
 	end := f.podSummary.GracePeriodEnd
 	for f.now.Before(end) {
 		step := f.decide()
@@ -121,7 +121,7 @@ func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 func TestTheGraceOfAPodStillCountsWhenThePodIsGone(t *testing.T) {
 	f := restarting(t)
 	f.facts.Rollout = rolloutProgress(0, 0)
-	f.podSummary = rollout.PodSummary{OtherPodsMissing: true, GracePeriodEnd: f.now.Add(50 * time.Second)}
+	f.podSummary = rollout.PodSummary{GracePeriodEnd: f.now.Add(50 * time.Second)}
 	f.advance(60)
 	f.decide()
 	f.podSummary.GracePeriodEnd = time.Time{}
@@ -151,7 +151,7 @@ func TestProgressWithoutANewPod(t *testing.T) {
 			f.advance(600)
 			happened := f.now
 			f.facts.Rollout.Progress.Remaining = tc.remaining
-			f.podSummary = rollout.PodSummary{OtherPodsMissing: true, Ready: tc.ready, ProgressedAt: happened}
+			f.podSummary = rollout.PodSummary{Ready: tc.ready, ProgressedAt: happened}
 			for step := f.decide(); f.status.Phase != v1alpha1.PhaseFailed && f.now.Sub(happened) < time.Hour; step = f.decide() {
 				f.now = step.RecheckAt
 			}
@@ -164,13 +164,19 @@ func TestProgressWithoutANewPod(t *testing.T) {
 
 // One node of the cluster is down, and every DaemonSet counts it.
 func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
-	down := rollout.PodSummary{NotReadyNodes: []string{"n1", "n2", "n3", "n4"}}
+	loseNodes := func(f *fixture, names ...string) {
+		f.facts.Nodes.ByName = map[string]rollout.Node{}
+		for _, name := range names {
+			f.facts.Nodes.ByName[name] = rollout.Node{NotReady: true}
+			f.pods = append(f.pods, freshness.Pod{Name: "on-" + name, Node: name, NotReady: true})
+		}
+	}
 	t.Run("for a restart", func(t *testing.T) {
 		f := restarting(t)
 		f.advance(60)
 		f.facts.Rollout = rolloutProgress(56, 56)
 		f.decide()
-		f.podSummary = down
+		loseNodes(f, "n1", "n2", "n3", "n4")
 		f.advance(60)
 		f.decide()
 		f.expect("Executing/RollingOut", "Succeeded/Succeeded")
@@ -181,7 +187,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	t.Run("for one that is due", func(t *testing.T) {
 		f := newFixture(t)
 		f.facts.Rollout = rolloutProgress(56, 56)
-		f.podSummary = down
+		loseNodes(f, "n1", "n2", "n3", "n4")
 		f.kick()
 	})
 	t.Run("while others are missing, too, which the message says", func(t *testing.T) {
@@ -189,7 +195,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 		f.advance(60)
 		f.facts.Rollout = rolloutProgress(5, 5)
 		f.decide()
-		f.podSummary = rollout.PodSummary{NotReadyNodes: []string{"n1"}, OtherPodsMissing: true}
+		loseNodes(f, "n1")
 		f.advance(60)
 		f.decide()
 		f.expect("Executing/RollingOut", "Executing/RollingOut")
@@ -199,7 +205,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	})
 	t.Run("as far as KICK may read nodes", func(t *testing.T) {
 		f := restarting(t)
-		f.podSummary = rollout.PodSummary{OtherPodsMissing: true, NodesForbidden: "no permission to get nodes"}
+		f.facts.Nodes.Forbidden = "no permission to get nodes"
 		f.advance(15 * 60)
 		f.decide()
 		f.expect("Failed/RolloutDeadlineExceeded")

@@ -31,10 +31,10 @@ func (d decision) soak() Step {
 		phase = v1alpha1.PhaseWaitingForRollout
 	}
 	switch {
-	case d.facts.Rollout.OnDelete && d.Soak.OverduePodTerminating:
-		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, soakCannotStartMessage(d.Soak.OverduePod))
 	case d.facts.Rollout.OnDelete && d.Soak.OverduePod != "": // No deadline ends such a restart.
 		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.Soak.OverduePod, goal))
+	case d.facts.Rollout.OnDelete && d.Readiness.OverduePod() != nil:
+		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, d.overduePodMessage())
 	case phase == v1alpha1.PhaseWaitingForRollout:
 		return d.wait(phase, v1alpha1.ReasonRolloutInProgress, message)
 	case d.Soak.RestartedPod != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:
@@ -48,7 +48,7 @@ func (d decision) soak() Step {
 // replacement of the broken one, and must not be taken for one that scaling has added.
 func (d decision) soakingSince() *metav1.Time {
 	switch {
-	case d.Soak.RestartedPod != "", d.facts.RolloutAt(d.now).Unready(d.Baseline).AnyFailing():
+	case d.Soak.RestartedPod != "", d.Readiness.Unready.AnyFailing():
 		return nil
 	case d.Situation == assess.Soaking && d.Restart.SoakingSince == nil:
 		return new(metav1.NewTime(d.now.Truncate(time.Second)))

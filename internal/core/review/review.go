@@ -43,7 +43,7 @@ func From(a assess.Assessment, status *v1alpha1.KickRequestStatus, facts *assess
 	if a.TemplateUsedElsewhere {
 		return r
 	}
-	r.awaitsNewPods = facts.Rollout.OnDelete && len(facts.RolloutAt(now).Unready(a.Baseline).Counting()) > 0
+	r.awaitsNewPods = facts.Rollout.OnDelete && len(a.Readiness.Counting) > 0
 	r.ChangeResults = a.RequiredResults()
 	trusted := a.Results.Of(a.Adoption.Trusted)
 	r.Assumed = trusted.Unproven().Changes().NewestFirst()
@@ -66,6 +66,12 @@ func (r Review) Rollout() rollout.State { return r.facts.Rollout }
 
 // RolloutFinished is RolloutDone, but includes the new Pods of an OnDelete workload, whose status does not wait for them.
 func (r Review) RolloutFinished() bool { return r.RolloutDone && !r.awaitsNewPods }
+
+// OnlyAwaitsFailingPods reports whether KICK's restart has reached every Pod, and some Pods are failing while others are ready. Only the
+// user can know whether the change is the cause.
+func (r Review) OnlyAwaitsFailingPods() bool {
+	return r.Stamp == assess.OnTemplate && len(r.StaleChanges()) == 0 && r.Readiness.AnyReady() && r.Readiness.Counting.AnyFailing()
+}
 
 // Message is the Message of the reviewed assessment.
 func (r Review) Message() string { return Message(&r.Assessment, r.facts) }

@@ -15,6 +15,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 		OnDelete:  set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType,
 		Available: set.Status.NumberAvailable > 0, Replicas: set.Status.DesiredNumberScheduled,
 	}
+	state.Misscheduled = set.Status.NumberMisscheduled
 	state.MinReadySeconds = set.Spec.MinReadySeconds
 	status := &set.Status
 	desired := status.DesiredNumberScheduled

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -45,67 +44,20 @@ func controlledBy(set string) func(*corev1.Pod) {
 }
 
 func TestSummarizePods(t *testing.T) {
-	current := &rollout.Revision{Name: "log-2"}
 	for name, tc := range map[string]struct {
-		missing   int32
-		pods      []corev1.Pod
-		want      rollout.PodSummary
-		onlyNodes bool
+		pod  corev1.Pod
+		want rollout.PodSummary
 	}{
-		"a Pod on a node that is not ready": {
-			missing: 1, pods: []corev1.Pod{podOnNode("a"), podOnNode("down", unready)},
-			want: rollout.PodSummary{ProgressedAt: noon, Ready: 1, NotReadyNodes: []string{"down"}}, onlyNodes: true,
-		},
-		"an old Pod that is stuck terminating on such a node": {
-			missing: 1, pods: []corev1.Pod{podOnNode("a"), podOnNode("down", unready, oldRevision, terminating)},
-			want: rollout.PodSummary{ProgressedAt: noon, Ready: 1, GracePeriodEnd: noon.Add(time.Minute), NotReadyNodes: []string{"down"}}, onlyNodes: true,
-		},
-		"another unready Pod on a ready node": {
-			missing: 2, pods: []corev1.Pod{podOnNode("a", unready), podOnNode("down", unready)},
-			want: rollout.PodSummary{ProgressedAt: noon, NotReadyNodes: []string{"down"}, OtherPodsMissing: true},
-		},
-		"an old Pod that is not replaced yet": {
-			missing: 2, pods: []corev1.Pod{podOnNode("a", oldRevision), podOnNode("down", unready)},
-			want: rollout.PodSummary{ProgressedAt: noon, NotReadyNodes: []string{"down"}, OtherPodsMissing: true},
-		},
-		"a Pod that was not created": {
-			missing: 2, pods: []corev1.Pod{podOnNode("a"), podOnNode("down", unready)},
-			want: rollout.PodSummary{ProgressedAt: noon, Ready: 1, NotReadyNodes: []string{"down"}, OtherPodsMissing: true},
-		},
-		"a terminating Pod of the current template is no progress": {
-			missing: 1, pods: []corev1.Pod{podOnNode("a", terminating)}, want: rollout.PodSummary{ProgressedAt: noon, OtherPodsMissing: true},
-		},
-		"a ReplicaSet does not wait for a terminating Pod": {
-			missing: 1,
-			pods:    []corev1.Pod{podOnNode("a", controlledBy("log-2")), podOnNode("b", controlledBy("log-1"), terminating), podOnNode("down", controlledBy("log-2"), unready)},
-			want:    rollout.PodSummary{ProgressedAt: noon, Ready: 1, GracePeriodEnd: noon.Add(time.Minute), NotReadyNodes: []string{"down"}}, onlyNodes: true,
-		},
+		"a ready Pod":           {podOnNode("a"), rollout.PodSummary{ProgressedAt: noon, Ready: 1}},
+		"one of a ReplicaSet":   {podOnNode("a", controlledBy("log-2")), rollout.PodSummary{ProgressedAt: noon, Ready: 1}},
+		"an unready Pod":        {podOnNode("a", unready), rollout.PodSummary{ProgressedAt: noon}},
+		"an old Pod":            {podOnNode("a", oldRevision), rollout.PodSummary{ProgressedAt: noon}},
+		"a terminating old Pod": {podOnNode("a", oldRevision, terminating), rollout.PodSummary{ProgressedAt: noon, GracePeriodEnd: noon.Add(time.Minute)}},
+		"a terminating new Pod": {podOnNode("a", terminating), rollout.PodSummary{ProgressedAt: noon}},
 	} {
-		t.Run(name, func(t *testing.T) {
-			got := rollout.State{Missing: tc.missing}.SummarizePods(tc.pods, current, map[string]bool{"down": true})
-			if diff := cmp.Diff(tc.want, got, cmpopts.IgnoreFields(got, "HasOldPods")); diff != "" || got.BlockedOnlyByNodes() != tc.onlyNodes {
-				t.Errorf("blocked only by nodes: %v, want %v (-want +got):\n%s", got.BlockedOnlyByNodes(), tc.onlyNodes, diff)
-			}
-		})
-	}
-}
-
-func TestPodSummarySeparatesUnreadyNewPodsFromOldPods(t *testing.T) {
-	for revision, old := range map[string]bool{"log-1": true, "log-2": false} {
-		got := rollout.State{}.SummarizePods([]corev1.Pod{podOnNode("a", controlledBy(revision), unready)}, &rollout.Revision{Name: "log-2"}, nil)
-		if got.HasOldPods != old {
-			t.Errorf("a Pod of %s: %+v", revision, got)
+		if diff := cmp.Diff(tc.want, rollout.SummarizePods([]corev1.Pod{tc.pod}, &rollout.Revision{Name: "log-2"})); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
-	}
-}
-
-func TestNodesWithUnreadyPods(t *testing.T) {
-	pods := []corev1.Pod{
-		podOnNode("a"), podOnNode("c", unready), podOnNode("b", terminating), podOnNode("c", unready, oldRevision), podOnNode("", unready),
-		podOnNode("d", controlledBy("web-1"), terminating), podOnNode("e", controlledBy("web-1"), func(p *corev1.Pod) { p.Status.Phase = corev1.PodFailed }),
-	}
-	if diff := cmp.Diff([]string{"b", "c"}, rollout.NodesWithUnreadyPods(pods)); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 

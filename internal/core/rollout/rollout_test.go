@@ -275,7 +275,7 @@ func TestOfDaemonSet(t *testing.T) {
 	}{
 		"rolled out": {func(*appsv1.DaemonSet) {}, rollout.State{Available: true, Complete: true}},
 		"rolled out, with a Pod left where none is to be": {
-			func(s *appsv1.DaemonSet) { s.Status.NumberMisscheduled = 1 }, rollout.State{Available: true, Complete: true},
+			func(s *appsv1.DaemonSet) { s.Status.NumberMisscheduled = 1 }, rollout.State{Misscheduled: 1, Available: true, Complete: true},
 		},
 		"not yet observed": {
 			func(s *appsv1.DaemonSet) { s.Generation = 3 },

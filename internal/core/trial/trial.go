@@ -227,12 +227,11 @@ func (d Decision) soak() progress.Soak {
 	if !a.RolloutDone {
 		return progress.Soak{}
 	}
-	baseline := a.Baseline
+	pods := a.Readiness
 	if !a.Stamp.Written() && !slices.ContainsFunc(d.Facts.Trials, isOpen) {
-		baseline.Before = &v1alpha1.Health{Replicas: 1}
-		baseline.Succeeded = true
+		pods = d.rollout().Readiness(progress.Restart{Before: &v1alpha1.Health{Replicas: 1}, StartedAt: d.Now, Succeeded: true})
 	}
-	return d.rollout().Soak(d.Facts.Policy.CanarySoak(), baseline)
+	return pods.Soak(d.Facts.Policy.CanarySoak())
 }
 
 func (d Decision) rollout() *progress.Rollout { return d.Facts.RolloutAt(d.Now) }

@@ -49,6 +49,10 @@ func answerOf(in Input, r Report) Answer {
 	}
 	withReason := func(state, toDo string) Answer {
 		toDo = cmp.Or(r.advice(), toDo)
+		if r.partlyDown && isStalled(in, d) {
+			toDo = textutil.JoinParts(toDo, "if you know that the change has not caused the unready Pods, run: kubectl delete kickrequest "+
+				r.Request.Name+" -n "+r.Namespace)
+		}
 		if r.emergencyAdvice != "" {
 			why = textutil.WithoutPart(why, r.emergencyAdvice)
 			if d.Reason == v1alpha1.ReasonOutsideSchedule {
@@ -114,6 +118,9 @@ func (r Report) advice() string {
 	reason := r.Decision.Reason
 	if reason == v1alpha1.ReasonCanaryFailed && r.offersProceed {
 		return adviceByReason[reason] + ", or continue anyway with the kubectl kick proceed command above"
+	}
+	if reason == v1alpha1.ReasonAwaitingManualReplacement && !r.mayDeletePods {
+		return "wait for these Pods, and keep the ready ones meanwhile"
 	}
 	return adviceByReason[reason]
 }

@@ -124,6 +124,8 @@ func detailsOf(in Input) Report {
 		r.LatestChange = &latest
 	}
 	r.Gate = gateChecksOf(in, explanation)
+	r.mayDeletePods = explanation.Replacement.MayDeletePods()
+	r.partlyDown = explanation.OnlyAwaitsFailingPods()
 	if block := explanation.Step.Block; block != nil {
 		r.emergencyAdvice = explanation.EmergencyAdvice
 		r.offersProceed = block.OffersProceed

@@ -49,7 +49,7 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 			Keys:    map[sourceref.Source]map[string]time.Time{db: {"password": at(0)}},
 			Writers: map[sourceref.Source]string{db: "vault", config: "helm"},
 		},
-		Live: true, Concurrency: assess.Concurrency{Checked: true}, Diagnosis: assess.Diagnosis{Checked: true}, PodSummary: rollout.PodSummary{OtherPodsMissing: true},
+		Live: true, Concurrency: assess.Concurrency{Checked: true}, Diagnosis: assess.Diagnosis{Checked: true},
 		CreatedAt: at(-3600), Rollout: rollout.State{Complete: true},
 		Snapshot: freshness.Snapshot{
 			Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(-1800)},

@@ -54,6 +54,10 @@ type Report struct {
 	emergencyAdvice string
 	// offersProceed is true if the decision's message has a kubectl kick proceed command.
 	offersProceed bool
+	// mayDeletePods is true if an OnDelete workload waits for a user, and not for a Pod.
+	mayDeletePods bool
+	// partlyDown is true if KICK's restart waits for unready Pods, while other Pods are ready with the change.
+	partlyDown bool
 }
 
 // Request summarizes the stored KickRequest of the workload.

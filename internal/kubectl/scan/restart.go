@@ -126,7 +126,7 @@ func (i *inventory) outsidePolicies(u *sourceUse) Restart {
 	case o.templateUser != "":
 		return Restart{Summary: "a restart would start a release of " + o.templateUser, Remedy: "delete the Pods of " + o.String()}
 	case o.workload.RolloutState().OnDelete:
-		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
+		return Restart{Summary: "its update strategy is OnDelete", Remedy: o.deletionAdvice()}
 	case u.review == nil && i.forbiddenPolicyMayFollow(u):
 		summary := "KICK may restart it, under a policy that you do not have permission to read"
 		if o.request != nil {
@@ -161,6 +161,15 @@ func (o *owner) rolloutRuns() bool {
 	return !stands
 }
 
+// deletionAdvice is for a workload whose Pods a user has to delete. While one Pod is missing, Kubernetes may not replace the next either.
+func (o *owner) deletionAdvice() string {
+	if len(o.pods) < int(o.workload.RolloutState().Replicas) {
+		return "keep the ready Pods until the missing Pods are back; for the cause, run: kubectl kick explain " + o.String() +
+			" -n " + o.namespace
+	}
+	return "delete the Pods of " + o.String()
+}
+
 // hasDropped reports whether the template reads less of a source than the Pods do, or does not use it.
 func (o *owner) hasDropped(ofPods sourceref.Reference) bool {
 	return !o.refersTo(ofPods.Source) || ofPods.ReadsMoreThan(sourceref.Find(o.references, ofPods.Source))
@@ -173,7 +182,7 @@ func (i *inventory) howToReplace(o *owner) string {
 	case o.workload == nil:
 		return o.otherRestart().Remedy
 	case o.templateUser != "", o.workload.RolloutState().OnDelete:
-		return "delete the Pods of " + o.String()
+		return o.deletionAdvice()
 	case o.workload.RolloutState().Partitioned, !o.effective.Managed(), o.effective.DryRun(), i.kickAbsent(), kickIsDown:
 		return o.directRestart()
 	default:

@@ -1,0 +1,85 @@
+package histories
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+)
+
+func (s *scenario) expectMessage(text string) {
+	s.Helper()
+	if got := s.c.describeRequest(s.w); !strings.Contains(got, text) {
+		s.Errorf("%s\nthe request is %s, want %q", s.c.recentLog(), got, text)
+	}
+}
+
+// forbidAlarms fails the test if any request is Stalled from now on.
+func (s *scenario) forbidAlarms() {
+	s.c.trace.onStatus = func(w *workload, status *v1alpha1.KickRequestStatus) {
+		if requeststatus.IsStalled(status) {
+			s.c.fail("%s raises an alarm: %s", w.key, status.Ready().Message)
+		}
+	}
+}
+
+func TestOnDeleteNamesADeadOrFullNodeAndSucceeds(t *testing.T) {
+	s := newScenario(t, v1alpha1.DaemonSet, 1)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
+	s.withLeader().forbidAlarms()
+	s.rotate("2")
+	s.c.advance(time.Minute)
+	s.replacePod(time.Minute)
+	dead := s.w.nodeFor(0)
+	s.w.loseNode(dead)
+	full := s.w.joinNode()
+	full.full = true
+	s.c.advance(time.Hour)
+	s.replaceOutdated()
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.expectMessage(dead.name)
+	s.expectMessage(full.name)
+}
+
+func TestACanaryPassesWithoutANodeThatDiesDuringItsSoak(t *testing.T) {
+	s, canary := withOneBrokenPod(t, v1alpha1.DaemonSet, noDefect)
+	s.forbidAlarms()
+	s.c.advance(10 * time.Second)
+	canary.loseNode(canary.nodeFor(0))
+	s.c.advance(time.Minute)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.w = canary
+	s.expectMessage(canary.nodeFor(0).name)
+}
+
+func TestANodeDoesNotExcuseAPodThatHadFailedBeforeItDied(t *testing.T) {
+	for _, flaw := range []defect{crashes, staysNotReady} {
+		s, canary := withOneBrokenPod(t, v1alpha1.DaemonSet, flaw)
+		s.c.advance(5 * time.Minute)
+		canary.loseNode(canary.nodeFor(canary.fragile))
+		s.c.advance(time.Hour)
+		s.expectCanaryFailed(s.w)
+		s.expectRestarts(1)
+
+		s = newScenario(t, v1alpha1.DaemonSet, 1).withLeader()
+		s.w.fragile = 2
+		s.rotate("2" + string(inOnePod+flaw))
+		s.c.advance(5 * time.Minute)
+		s.w.loseNode(s.w.nodeFor(s.w.fragile))
+		s.c.advance(time.Hour)
+		s.expectPhase(v1alpha1.PhaseFailed)
+	}
+}
+
+func TestAHealthyRollingRestartReadsNoNode(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.w.timing.startup = 40 * time.Second
+		s.withLeader().rotate("2")
+		s.expectOneRestartFixes()
+		if s.c.nodeReads > 0 {
+			s.Errorf("%d reads of nodes", s.c.nodeReads)
+		}
+	})
+}
