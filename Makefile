@@ -168,7 +168,7 @@ test: ## Run the quick tests, before a commit
 
 .PHONY: test-more
 test-more: ## Run the other tests that every change must pass before a merge
-	$(call each_timed,test-race test-other-specs test-side-by-side)
+	$(call each_timed,test-race test-combinations test-other-specs test-side-by-side)
 
 each_timed = @for target in $(1); do \
 	  printf '\n--- make %s\n' "$$target"; \
@@ -193,6 +193,10 @@ CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report
 .PHONY: test-unit
 test-unit: ## Run the tests that need no cluster, with the random histories
 	go test -timeout 30m ./...
+
+.PHONY: test-combinations
+test-combinations: ## Play all cells of the table of combinations, of which test-unit plays a sample (FOCUS=DaemonSet/4/canary)
+	go test -count=1 -timeout 30m ./test/histories -run '^TestCombinations$$/$(FOCUS)' -all-combinations
 
 .PHONY: test-race
 test-race: ## Run the unit tests of the concurrent packages with the race detector, if there is a C compiler

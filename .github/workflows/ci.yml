@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, test, race, specs-1, specs-2, clusters, node, newest]
+        part: [lint, test, race, table, specs-1, specs-2, clusters, node, newest]
     steps:
       - uses: actions/checkout@v7
         with:
