@@ -28,14 +28,14 @@ func (c *check) checkOldValue(search Scan, ofCopies sets.Set[types.UID]) {
 			c.note(Finding{Kind: NotUnpacked, Source: source.Key, Keys: keys})
 		}
 		switch place, wasPlace := c.Memory.Places[source.Key]; {
+		case wasPlace && place.isOfOtherValue(source):
+			c.note(Finding{Kind: OtherOldValue, Source: source.Key})
 		case len(source.Values.WithOldValue) > 0:
 			delete(c.Memory.Versions, source.Key)
 			c.Memory.Places[source.Key] = OldVersion{
 				Version: source.Version, Keys: source.Values.WithOldValue,
 				LastWrite: source.Timestamps.LastWrite, LastSeen: search.StartedAt,
 			}
-		case wasPlace && place.Version == source.Version:
-			c.note(Finding{Kind: OtherOldValue, Source: source.Key})
 		case wasPlace:
 			c.checkFormerPlace(source, &search)
 		case source.Key.Source == c.goal.Source:
@@ -48,6 +48,22 @@ func (c *check) checkOldValue(search Scan, ofCopies sets.Set[types.UID]) {
 			c.checkOtherSource(source, &search, nil)
 		}
 	}
+}
+
+// isOfOtherValue reports whether the search that found this version was for another value: the source has kept its content, but the
+// current search finds other keys, or none.
+func (v OldVersion) isOfOtherValue(source *Source) bool {
+	before := sets.New(v.Keys...)
+	now := sets.New(source.Values.WithOldValue...)
+	if v.Version == source.Version {
+		return !now.Equal(before)
+	}
+	// A new label changes the version too. Some writes of content leave no timestamp, such as the removal of a key, so it only counts if
+	// the value seems to have left one key and entered another.
+	stamps := source.Timestamps
+	sameLastWrite := stamps.Present && stamps.MergingWriter == "" && stamps.LastWrite.Equal(v.LastWrite)
+	moved := !now.IsSuperset(before) && !before.IsSuperset(now)
+	return sameLastWrite && moved
 }
 
 // checkReaders requires that every Pod is gone that was seen reading the old value. That needs no timestamp.
