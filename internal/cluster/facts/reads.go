@@ -124,6 +124,9 @@ func (g *Gathering) RefreshedFacts(ctx context.Context, kickRequest *v1alpha1.Ki
 	again := *g
 	again.setRequest(kickRequest)
 	err := errors.Join(again.readWorkload(ctx), again.readOwners(ctx))
+	// readWorkload starts without Pods. They show which classes are mounted, and the state of an Argo Rollout.
+	again.inspection = g.inspection
+	again.Facts.Rollout = g.Facts.Rollout
 	if !g.Facts.Release.RecordsLoaded {
 		err = errors.Join(err, again.readRelease(ctx))
 	}
