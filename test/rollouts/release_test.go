@@ -26,6 +26,16 @@ func (s *scenario) adoptForReleases() {
 	s.adopt(policy)
 }
 
+// adoptForOneRelease is like adoptForReleases, but a change belongs to the release however long the release's first Pod has taken. The
+// quiet period outlasts the test, and maxQuiet keeps it from delaying a restart.
+func (s *scenario) adoptForOneRelease() {
+	s.t.Helper()
+	policy := s.policy()
+	policy.Spec.Restart.QuietPeriod.Duration = time.Hour
+	policy.Spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: releaseQuiet}
+	s.adopt(policy)
+}
+
 // image sets the image in the template of a Rollout or Deployment that reads db.
 func (s *scenario) image(workload client.Object, image string) {
 	s.t.Helper()
@@ -80,7 +90,7 @@ func TestArgoReleaseDeliversItsChangeWithThePromotion(t *testing.T) {
 			s := newScenario(t)
 			r := argo.Like(s.deployment("web", "db"), 4)
 			old := s.running(r)
-			s.adoptForReleases()
+			s.adoptForOneRelease()
 			apply(s, r)
 			s.expectOldPodsKept(r, old, v1alpha1.ReasonReleaseInProgress)
 			s.promote(r)
