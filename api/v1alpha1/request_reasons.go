@@ -182,7 +182,7 @@ const (
 	ReasonPodsCrashing = "PodsCrashing"
 	// ReasonAwaitingManualReplacement (Executing): the workload has the update strategy `OnDelete`, so Kubernetes does not replace its
 	// Pods. The reason stays until the new Pods are ready.
-	// Do: Delete the old Pods. KICK never deletes Pods.
+	// Do: Delete the old Pods, unless the message says to wait for a Pod first. KICK never deletes Pods.
 	ReasonAwaitingManualReplacement = "AwaitingManualReplacement"
 	// ReasonRestartDenied (Executing): RBAC or an admission policy denied KICK's update of the workload.
 	// Do: Grant the permission, or exempt KICK from the admission policy that the message names. KICK keeps retrying. For KICK's own
