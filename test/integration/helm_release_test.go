@@ -81,7 +81,22 @@ spec:
 {{- end }}
 `
 
-// helmFixture is a release of those templates, made by the real Helm.
+// writeChart writes the chart shop to a temporary folder.
+func writeChart(values, templates string) (folder string) {
+	GinkgoHelper()
+	folder = GinkgoT().TempDir()
+	Expect(os.Mkdir(filepath.Join(folder, "templates"), 0o700)).To(Succeed())
+	for name, text := range map[string]string{
+		"Chart.yaml":         "{apiVersion: v2, name: shop, version: 1.0.0}",
+		"values.yaml":        values,
+		"templates/all.yaml": templates,
+	} {
+		Expect(os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600)).To(Succeed())
+	}
+	return folder
+}
+
+// helmFixture is a release of releaseTemplates, made by the real Helm.
 type helmFixture struct {
 	namespace, folder string
 	web               *appsv1.Deployment
@@ -90,15 +105,8 @@ type helmFixture struct {
 // newHelmFixture installs the release under a policy. Its objects go to the namespace target, and its records to storage.
 func newHelmFixture(ctx context.Context, storage, target, values string) helmFixture {
 	GinkgoHelper()
-	s := helmFixture{namespace: storage, folder: GinkgoT().TempDir(), web: &appsv1.Deployment{ObjectMeta: metadata(target, "web-0")}}
-	Expect(os.Mkdir(filepath.Join(s.folder, "templates"), 0o700)).To(Succeed())
-	for name, text := range map[string]string{
-		"Chart.yaml":         "{apiVersion: v2, name: shop, version: 1.0.0}",
-		"values.yaml":        "{value: one, tag: one, phase: pre-upgrade, command: migrate, hooked: true, webs: 1}",
-		"templates/all.yaml": releaseTemplates,
-	} {
-		Expect(os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o600)).To(Succeed())
-	}
+	folder := writeChart("{value: one, tag: one, phase: pre-upgrade, command: migrate, hooked: true, webs: 1}", releaseTemplates)
+	s := helmFixture{namespace: storage, folder: folder, web: &appsv1.Deployment{ObjectMeta: metadata(target, "web-0")}}
 	helm(ctx, "install", "shop", s.folder, "--namespace", storage, "--set", "target="+target+","+values, "--wait")
 	create(ctx, selectAllPolicy(target))
 	waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, s.web)
