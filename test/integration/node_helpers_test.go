@@ -31,19 +31,7 @@ func nodes(ctx context.Context, group string, count int) []*corev1.Node {
 	GinkgoHelper()
 	var added []*corev1.Node
 	for i := range count {
-		capacity := corev1.ResourceList{
-			corev1.ResourceCPU: resource.MustParse("1k"), corev1.ResourceMemory: resource.MustParse("1Ti"),
-			corev1.ResourcePods: resource.MustParse("1k"),
-		}
-		cidr := podRange()
-		node := &corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", group, i), Labels: map[string]string{nodeLabel: group}},
-			Spec:       corev1.NodeSpec{PodCIDR: cidr, PodCIDRs: []string{cidr}},
-			Status:     corev1.NodeStatus{Capacity: capacity, Allocatable: capacity},
-		}
-		create(ctx, node)
-		DeferCleanup(func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, node))).To(Succeed()) })
-		added = append(added, node)
+		added = append(added, addNode(ctx, group, i, 1000))
 	}
 	for _, node := range added {
 		Eventually(func(g Gomega) {
@@ -54,4 +42,22 @@ func nodes(ctx context.Context, group string, count int) []*corev1.Node {
 		}).WithContext(ctx).Should(Succeed())
 	}
 	return added
+}
+
+// addNode adds one Node to a group, and does not wait until it is ready.
+func addNode(ctx context.Context, group string, index int, maxPods int64) *corev1.Node {
+	GinkgoHelper()
+	capacity := corev1.ResourceList{
+		corev1.ResourceCPU: resource.MustParse("1k"), corev1.ResourceMemory: resource.MustParse("1Ti"),
+		corev1.ResourcePods: *resource.NewQuantity(maxPods, resource.DecimalSI),
+	}
+	cidr := podRange()
+	node := &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", group, index), Labels: map[string]string{nodeLabel: group}},
+		Spec:       corev1.NodeSpec{PodCIDR: cidr, PodCIDRs: []string{cidr}},
+		Status:     corev1.NodeStatus{Capacity: capacity, Allocatable: capacity},
+	}
+	create(ctx, node)
+	DeferCleanup(func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, node))).To(Succeed()) })
+	return node
 }

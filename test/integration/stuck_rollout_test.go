@@ -254,11 +254,14 @@ func onAllNodes(group string) templateOption {
 // failNode takes a Node down. Its Pod is not ready any more, and does not go when it is deleted.
 func failNode(ctx context.Context, node *corev1.Node, pods []corev1.Pod) {
 	GinkgoHelper()
+	change(ctx, node, func(n *corev1.Node) { n.Labels[testbed.LabelNeverReady] = "true" })
+	// The taint has to come first: the DaemonSet controller counts again when the Pod changes, but not when its Node is tainted.
+	Eventually(func() []corev1.Taint { refresh(ctx, node); return node.Spec.Taints }).WithContext(ctx).Should(
+		ContainElement(HaveField("Effect", corev1.TaintEffectNoSchedule)))
 	i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Spec.NodeName == node.Name })
 	change(ctx, &pods[i], func(p *corev1.Pod) { p.Labels[testbed.LabelStopDelay] = "1h" })
 	status := `{"status":{"conditions":[{"type":"Ready","status":"False","reason":"NodeNotReady"}]}}`
 	Expect(k8s.Status().Patch(ctx, &pods[i], client.RawPatch(types.StrategicMergePatchType, []byte(status)))).To(Succeed())
-	change(ctx, node, func(n *corev1.Node) { n.Labels[testbed.LabelNeverReady] = "true" })
 }
 
 // stuckOn waits until a Pod runs the template with the given restartedAt value and is not ready.
