@@ -150,3 +150,19 @@ func TestOneOfSeveralOnDeleteWorkloadsIsTheCanary(t *testing.T) {
 	s.c.advance(time.Hour)
 	s.expectRestarts(2)
 }
+
+func TestAFailureOutlastsABriefReturnOfTheCanarysCopy(t *testing.T) {
+	const bad = "2" + string(staysNotReady)
+	s, first := withCopies(t, 1, time.Minute)
+	s.copyTo(bad, "2", first)
+	s.c.advance(2 * time.Minute)
+	s.copyTo(bad, "2", s.w)
+	s.c.advance(time.Hour)
+	s.c.managers[0].stop()
+	for _, value := range []string{"3", bad, "3"} {
+		s.copyTo(value, "2", first)
+	}
+	s.startLeader()
+	s.c.advance(time.Hour)
+	s.expectCanaryFailed(s.w)
+}

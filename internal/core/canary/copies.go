@@ -168,26 +168,37 @@ func (c Copies) candidates(at time.Time) (found []candidate) {
 // before the other copies, and must not unblock the bad content that those copies still have. A success after the fix does not count.
 func (c Copies) earlierCanaries(input Input) (peers []Peer) {
 	for _, other := range slices.Concat(c.All, c.Former) {
-		span, had := other.Record.LastPeriodWith(c.Own.Record.Fingerprint)
-		if !had || bytes.Equal(other.Record.Fingerprint, c.Own.Record.Fingerprint) {
+		if bytes.Equal(other.Record.Fingerprint, c.Own.Record.Fingerprint) {
 			continue
 		}
-		peers = append(peers, other.lostCanaries(span, input)...)
-		for _, consumer := range other.Consumers {
-			trials := other.Trials.By(consumer.ID).Since(span.Since)
-			verifies := consumer.HasCanaryLabel || other.Record.Keys.AffectedByChange(consumer.Reference, span.Since)
-			if len(trials) == 0 || !trials[0].Change.ChangedAt.Time.Before(span.Until) || !verifies {
-				continue
+		// The copy may have returned to the content for a moment, too short for a trial.
+		for _, span := range slices.Backward(other.Record.PeriodsWith(c.Own.Record.Fingerprint)) {
+			if canaries := other.canariesDuring(span, input); len(canaries) > 0 {
+				peers = append(peers, canaries...)
+				break
 			}
-			peer := consumer.asPeer(Failed)
-			peer.RestartedAt = trials[0].StartedAt.Time
-			peer.CopyChangedAgain = true
-			peer.Proceed = input.proceedIn(trials[:1])
-			if trials[:1].passedBefore(span.Until) || peer.Proceed != nil {
-				peer.State = Passed
-			}
-			peers = append(peers, peer)
 		}
+	}
+	return peers
+}
+
+// canariesDuring lists the workloads that tried the content of an earlier period.
+func (c Copy) canariesDuring(span sourcerecord.Span, input Input) []Peer {
+	peers := c.lostCanaries(span, input)
+	for _, consumer := range c.Consumers {
+		trials := c.Trials.By(consumer.ID).Since(span.Since)
+		verifies := consumer.HasCanaryLabel || c.Record.Keys.AffectedByChange(consumer.Reference, span.Since)
+		if len(trials) == 0 || !trials[0].Change.ChangedAt.Time.Before(span.Until) || !verifies {
+			continue
+		}
+		peer := consumer.asPeer(Failed)
+		peer.RestartedAt = trials[0].StartedAt.Time
+		peer.CopyChangedAgain = true
+		peer.Proceed = input.proceedIn(trials[:1])
+		if trials[:1].passedBefore(span.Until) || peer.Proceed != nil {
+			peer.State = Passed
+		}
+		peers = append(peers, peer)
 	}
 	return peers
 }

@@ -64,9 +64,12 @@ func (p PreviousVersions) spansOf(digest []byte) (spans []Span) {
 	return spans
 }
 
+// PeriodsWith returns the periods in which the source had the given content before its last change, oldest first.
+func (r Record) PeriodsWith(fingerprint []byte) []Span { return r.Previous.spansOf(fingerprint) }
+
 // LastPeriodWith returns the last period in which the source had the given content before its last change, and false if none is on record.
 func (r Record) LastPeriodWith(fingerprint []byte) (Span, bool) {
-	spans := r.Previous.spansOf(fingerprint)
+	spans := r.PeriodsWith(fingerprint)
 	if len(spans) == 0 {
 		return Span{}, false
 	}
