@@ -83,3 +83,27 @@ func TestAHealthyRollingRestartReadsNoNode(t *testing.T) {
 		}
 	})
 }
+
+func TestNeitherAnEvictionNorTheDeletionOfItsNodeExcusesABrokenMember(t *testing.T) {
+	s, canary := withOneBrokenPod(t, v1alpha1.StatefulSet, staysNotReady)
+	s.c.advance(5 * time.Minute)
+	dead := canary.nodeFor(canary.fragile)
+	canary.loseNode(dead)
+	for range 2 {
+		s.c.advance(time.Hour)
+		s.replaceLeader()
+		s.c.advance(time.Minute)
+		s.expectCanaryFailed(s.w)
+		delete(s.c.nodes, dead.name) // Its Pod stays until the garbage collector runs.
+	}
+}
+
+func TestWithoutPermissionOnNodesACompleteDaemonSetSucceeds(t *testing.T) {
+	s := newScenario(t, v1alpha1.DaemonSet, 1)
+	s.c.forbidsNodes = true
+	s.w.timing.startup = 20 * time.Second
+	s.withLeader().rotate("2")
+	s.c.advance(50 * time.Second)
+	s.w.loseNode(s.w.nodeFor(0))
+	s.expectOneRestartFixes()
+}

@@ -178,3 +178,15 @@ func TestTheJudgeRejectsASuccessBeforeABrokenPodHasStarted(t *testing.T) {
 		trace.Completions = nil
 	})
 }
+
+func TestOnDeleteRaisesNoAlarmWhileOrderedPodsStartSlowly(t *testing.T) {
+	forOnDelete(t, "2", func(s *scenario) {
+		s.forbidAlarms()
+		s.w.parallel = false
+		s.w.timing.startup = 3 * time.Minute
+		for _, p := range s.w.live() {
+			p.evict()
+		}
+		s.expectOneRestartFixes()
+	})
+}

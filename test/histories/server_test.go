@@ -53,6 +53,8 @@ type cluster struct {
 	// nodes holds the nodes by name. nodeCount includes the deleted ones.
 	nodes     map[string]*node
 	nodeCount int
+	// forbidsNodes is true if nobody may read nodes.
+	forbidsNodes bool
 	// withoutSecrets is true while KICK is installed with followSecrets: false.
 	withoutSecrets bool
 	// chart is the release of Helm, nil for none.
@@ -224,7 +226,11 @@ func requestAddress(key workloadKey) address {
 
 // Get implements client.Reader for the API server.
 func (c *cluster) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
-	if _, isNode := target.(*corev1.Node); isNode && c.nodes[key.Name] != nil {
+	_, isNode := target.(*corev1.Node)
+	if isNode && c.forbidsNodes {
+		return errForbidden
+	}
+	if isNode && c.nodes[key.Name] != nil {
 		c.nodeReads++
 		copyInto(target, c.nodes[key.Name].object())
 		return nil

@@ -95,3 +95,25 @@ func (g *guide) waitStrictlyFor(w *workload) wait.Result {
 		return wait.ForWorkloads(ctx, s, []workloads.Key{w.key.queueKey()}, connection.SingleNamespace(namespace), options)
 	})
 }
+
+func TestNoRevocationWhileTheRetryOfAFailedRestartWaits(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	g := s.withLeader().scanBeforeRotation()
+	g.storeValue("2" + string(inOnePod+crashes))
+	s.c.advance(time.Hour)
+	s.suspend(true)
+	s.askForRestart()
+	s.expectNoRevocation(g, "its restart is not complete")
+}
+
+func TestWithoutAPolicyAnEarlierCrashExcusesNoOtherMember(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.c.deletePolicy("all")
+	s.w.makeFaulty(2)
+	g := s.withLeader().scanBeforeRotation()
+	clear(s.w.faulty)
+	g.storeValue("2" + string(inOnePod+crashes))
+	s.w.deployNextImage()
+	s.c.advance(time.Hour)
+	s.expectNoRevocation(g, "Pod web-0 is crashing")
+}

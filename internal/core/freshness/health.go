@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -24,6 +25,9 @@ type Health struct {
 	Crashing bool
 	// Failing is true for a Pod that is down, other than for starting: it crashes, cannot be configured, or has lost its readiness.
 	Failing bool
+	// ProbeFailingSince is since when the Pod has been unready, if the kubelet reports a running container as not ready. It is zero if only
+	// the node controller has marked the Pod. It is also set for a terminating Pod.
+	ProbeFailingSince time.Time
 	// CannotStart is true if one of the Pod's images cannot be pulled. No content of a source changes that.
 	CannotStart bool
 	// WaitsForNode is true if the scheduler has found no node that fits the Pod.
@@ -35,7 +39,8 @@ var imageErrors = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPul
 func healthOf(pod *corev1.Pod, starts ContainerStarts, lag time.Duration) Health {
 	var health Health
 	var lastStart time.Time
-	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+	statuses := slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
+	for _, status := range statuses {
 		health.StartedAt = timeutil.Earliest(health.StartedAt, starts[status.Name].First)
 		health.Crashing = health.Crashing || isCrashing(status)
 		health.Restarted = health.Restarted || status.RestartCount > 0
@@ -61,6 +66,11 @@ func healthOf(pod *corev1.Pod, starts ContainerStarts, lag time.Duration) Health
 		case since.After(lastStart):
 			health.Failing = true
 		}
+	}
+	failsProbe := func(status corev1.ContainerStatus) bool { return status.State.Running != nil && !status.Ready }
+	ready := rollout.PodCondition(pod, corev1.PodReady)
+	if ready.Status == corev1.ConditionFalse && slices.ContainsFunc(statuses, failsProbe) {
+		health.ProbeFailingSince = timeutil.Latest(ready.LastTransitionTime.Time, health.StartedAt).Add(lag)
 	}
 	if health.CannotStart { // The other containers may well crash for lack of the one that is missing.
 		return Health{CannotStart: true}

@@ -89,7 +89,8 @@ func (r *Readiness) PodBeforeGap() string {
 		if pod.Name == "" || ordinalOf(pod.Pod) != int(state.FirstOrdinal)+position {
 			break
 		}
-		if failed := r.rollout.isDown(pod.Pod) && !r.mayBeBrieflyUnready(pod.Pod); failed || pod.lostNode {
+		mayBeSlow := r.rollout.isNew(pod.Pod) && !pod.Failing // OverduePod gives it a whole deadline.
+		if failed := r.rollout.isDown(pod.Pod) && !mayBeSlow && !r.mayBeBrieflyUnready(pod.Pod); failed || pod.lostNode {
 			return pod.Name
 		}
 	}

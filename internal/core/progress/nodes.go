@@ -1,7 +1,9 @@
 package progress
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -55,17 +57,28 @@ func nodeName(pod *freshness.Pod) string {
 // isPerNode reports whether a Pod belongs to a DaemonSet.
 func isPerNode(pod *freshness.Pod) bool { return pod.StableIdentity != "" && !hasOrdinal(pod) }
 
+// nodeMonitorGrace is about how long Kubernetes takes to notice that a node is down.
+const nodeMonitorGrace = time.Minute
+
 // hasLostNode reports whether a node that is not ready explains why a Pod is down. It does not explain a failure that came earlier.
 func (r *Readiness) hasLostNode(pod *freshness.Pod) bool {
 	node := r.rollout.Nodes.ByName[pod.Node]
-	lost := node.NotReady || slices.Contains(r.restart.RecordedNodes, pod.Node)
-	down := pod.NotReady || pod.Terminating()
-	if !lost || !down {
+	switch {
+	case !pod.NotReady && !pod.Terminating():
 		return false
+	case !node.NotReady:
+		return slices.Contains(r.restart.RecordedNodes, pod.Node)
+	case !r.rollout.Revision.Has(pod.Origin):
+		return true
+	default:
+		return !r.hadFailedBy(pod, cmp.Or(node.NotReadySince, r.rollout.Now).Add(-nodeMonitorGrace))
 	}
-	unreadyEarlier := pod.NotReady && hasReadSources(pod) && pod.NotReadySince.Add(r.rollout.startupTime()).Before(node.NotReadySince)
-	failedEarlier := pod.Crashing || unreadyEarlier
-	return !failedEarlier || !r.rollout.Revision.Has(pod.Origin)
+}
+
+// hadFailedBy reports whether the kubelet has shown that a Pod crashes, or that it had stayed unready for too long by some time.
+func (r *Readiness) hadFailedBy(pod *freshness.Pod, at time.Time) bool {
+	stayedUnready := !pod.ProbeFailingSince.IsZero() && pod.ProbeFailingSince.Add(r.rollout.startupTime()).Before(at)
+	return pod.Crashing || stayedUnready
 }
 
 // hasNewNode reports whether a Pod of a DaemonSet belongs to a node that has joined since the restart, so that it replaces no Pod.

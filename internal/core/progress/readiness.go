@@ -96,7 +96,9 @@ func (r *Readiness) RolloutDone() bool {
 	state := &r.rollout.State
 	if state.Complete {
 		// The status of a DaemonSet leaves out the nodes that are down, even if their Pods had failed before, or are its only ones.
-		hidesFailure := r.Counting.AnyFailing() || len(r.Counting.NotReadyNodes()) > 0
+		hidesFailure := slices.ContainsFunc(r.Counting, func(pod UnreadyPod) bool {
+			return !r.AnyReady() || r.hadFailedBy(pod.Pod, r.rollout.Now)
+		})
 		return state.OnDelete || state.Misscheduled == 0 || !hidesFailure
 	}
 	awaitsReplacement := func(pod replica) bool { return pod.Name != "" && !pod.lostNode && !r.rollout.isNew(pod.Pod) }

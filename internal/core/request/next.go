@@ -316,7 +316,7 @@ func (d decision) failStuckRollout() Step {
 	}
 	if d.Restart.Soaking && d.Restart.SoakingSince != nil {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded, textutil.JoinParts(fmt.Sprintf(
-			"the Pods of this canary never stayed ready for the soak time of %s, which starts again when a Pod is replaced",
+			"the Pods of this canary never stayed ready for the soak time of %s, which starts again when a Pod is unready or replaced",
 			d.facts.Policy.CanarySoak()), rolloutMessage(d.facts)))
 	}
 	if d.RolloutFailed && d.facts.Rollout.RestartsByEviction {

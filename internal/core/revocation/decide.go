@@ -23,6 +23,8 @@ type Goal struct {
 	OldValue bool
 	// Unrelated are the sources whose earlier contents, the user says, did not have that value.
 	Unrelated Patterns
+	// BeforeChange is true for the scan with which a rotation begins.
+	BeforeChange bool
 	// Strict makes every caveat a failure.
 	Strict bool
 }

@@ -52,10 +52,10 @@ type SeenVersion struct {
 	lastSeen, lastWrite time.Time
 }
 
-// SeenOwner is an owner of Pods, as it was when it was first seen with the old value.
+// SeenOwner is an owner of Pods that were seen with the old value.
 type SeenOwner struct {
-	// Crashing counts its Pods that crashed with the old value too.
-	Crashing int `json:"crashing,omitempty"`
+	// Crashing has the stable identity of each Pod that crashed before the rotation began. The Pods of a Deployment have an empty one.
+	Crashing []string `json:"crashing,omitempty"`
 }
 
 // copyMemory is what one command remembers of a copy of the named source. A retry may expect other values, so it starts without.
@@ -129,17 +129,16 @@ func (m Memory) isReader(pod types.UID) bool {
 	return found
 }
 
-// noteOwners adds the owners whose Pods read the old value, unless they are known.
-func (m Memory) noteOwners(pods []ListedPod) {
-	known := maps.Clone(m.Owners)
+// noteOwners adds the owners whose Pods read the old value. A crash after the change may be due to the new value.
+func (m Memory) noteOwners(pods []ListedPod, beforeChange bool) {
 	for _, pod := range pods {
-		key := ownerKey(pod.Namespace, pod.Owner)
-		if _, isKnown := known[key]; isKnown || !pod.ReadsOldValue {
+		if !pod.ReadsOldValue {
 			continue
 		}
+		key := ownerKey(pod.Namespace, pod.Owner)
 		owner := m.Owners[key]
-		if pod.Crashing && !pod.Terminating {
-			owner.Crashing++
+		if beforeChange && pod.Crashing && !pod.Terminating {
+			owner.Crashing = append(owner.Crashing, pod.StableIdentity)
 		}
 		m.Owners[key] = owner
 	}

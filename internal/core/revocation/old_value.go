@@ -19,7 +19,7 @@ func (c *check) checkOldValue(search Scan, ofCopies sets.Set[types.UID]) {
 		c.note(Finding{Kind: OldValueFound})
 	}
 	c.checkReaders(search.Pods)
-	c.Memory.noteOwners(search.Pods)
+	c.Memory.noteOwners(search.Pods, c.firstLook && c.goal.BeforeChange)
 	c.Memory.searched = map[Key]string{}
 	for n := range search.Sources {
 		source := &search.Sources[n]

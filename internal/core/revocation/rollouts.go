@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -18,8 +19,8 @@ type Rollout struct {
 	Finished bool
 	// Crashing names the Pods that use the source and crash.
 	Crashing []string
-	// AnyReady is true if some Pod of the owner is ready.
-	AnyReady bool
+	// Pods are all Pods of the owner.
+	Pods []freshness.Pod
 }
 
 // checkRollouts notes the workloads that may still need the old value, although no Pod has it from this copy.
@@ -44,17 +45,40 @@ func (c *check) checkRollouts(source *Source) {
 // unfinishedFor reports whether a restart for the source is running or has failed, with the reason of its request. Where KICK tracks no
 // restart, only crashing Pods can show that, and the reason is empty.
 func (r Rollout) unfinishedFor(source *Source, before SeenOwner) (reason string, unfinished bool) {
-	noWorseThanBefore := len(r.Crashing) <= before.Crashing && r.AnyReady
-	if tracked := r.Managed && source.Record.Current; !tracked && len(r.Crashing) > 0 && !noWorseThanBefore {
+	if tracked := r.Managed && source.Record.Current; !tracked && len(r.Crashing) > 0 && !r.noWorseThan(before) {
 		return "", true
 	}
 	if r.Request == nil || r.Finished || !r.Managed {
 		return "", false
 	}
 	_, covers := requeststatus.Coverage(r.Request.CurrentRollout).Changes[source.Key.Source]
-	runningOrFailed := r.Request.Phase == v1alpha1.PhaseExecuting || r.Request.Phase == v1alpha1.PhaseFailed
 	forOthers := len(r.Crashing) == 0 && restartsForOthers(r.Request, source.Key.Source, source.LastChange)
-	return r.Request.Ready().Reason, covers && runningOrFailed && !forOthers
+	return r.Request.Ready().Reason, covers && lastRestartIsOpen(r.Request) && !forOthers
+}
+
+// noWorseThan reports whether some Pod is ready, and each crashing Pod is in place of one that crashed before the rotation.
+func (r Rollout) noWorseThan(before SeenOwner) (anyReady bool) {
+	excuses := slices.Clone(before.Crashing)
+	for _, pod := range r.Pods {
+		switch i := slices.Index(excuses, pod.StableIdentity); {
+		case pod.Terminating():
+		case !pod.Crashing:
+			anyReady = anyReady || !pod.NotReady
+		case i < 0:
+			return false
+		default:
+			excuses = slices.Delete(excuses, i, i+1)
+		}
+	}
+	return anyReady
+}
+
+// lastRestartIsOpen reports whether the last restart is running or has failed. The request may already be waiting with the next one.
+func lastRestartIsOpen(status *v1alpha1.KickRequestStatus) bool {
+	if status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed {
+		return true
+	}
+	return !status.Phase.Terminal() && len(status.History) > 0 && status.History[0].Result != v1alpha1.ReasonSucceeded
 }
 
 // restartsForOthers reports whether every Pod was ready with the last change of a source before the current restart. A restart covers all

@@ -39,6 +39,7 @@ type Scan struct {
 type ListedPod struct {
 	UID                   types.UID
 	Namespace, Owner      string
+	StableIdentity        string
 	Terminating, Crashing bool
 	// ReadsOldValue is true if the Pod is scheduled, and reads a place that has the old value now.
 	ReadsOldValue bool

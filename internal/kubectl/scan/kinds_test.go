@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -56,12 +57,22 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 	partitioned := asStatefulSet(appsv1.StatefulSetUpdateStrategy{
 		Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(1))},
 	})
+	ready := func(f *fixture) {
+		ofTwo := f.target
+		f.target = func(d *appsv1.Deployment) client.Object {
+			set := ofTwo(d).(*appsv1.StatefulSet)
+			set.Spec.Replicas = new(int32(1))
+			return set
+		}
+		f.pod.Status.Conditions = append(f.pod.Status.Conditions, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue})
+	}
 	followsRollouts := func(f *fixture) { f.policy.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout} }
 	for name, tc := range map[string]struct {
 		edits         []edit
 		summary, next string
 	}{
-		"OnDelete":                       {[]edit{managed, onDelete}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
+		"OnDelete":                       {[]edit{managed, onDelete, ready}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
+		"OnDelete with a missing Pod":    {[]edit{managed, onDelete}, "nothing: its update strategy is OnDelete", "keep the ready Pods"},
 		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: its rolling update partition excludes the old Pods", "lower the partition"},
 		"a Rollout that no policy lists": {[]edit{managed, asArgoRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
 		"a managed Rollout":              {[]edit{managed, asArgoRollout, followsRollouts}, "KICK", "kubectl kick wait secret/db"},

@@ -163,8 +163,9 @@ func (o *owner) rolloutRuns() bool {
 
 // deletionAdvice is for a workload whose Pods a user has to delete. While one Pod is missing, Kubernetes may not replace the next either.
 func (o *owner) deletionAdvice() string {
-	if len(o.pods) < int(o.workload.RolloutState().Replicas) {
-		return "keep the ready Pods until the missing Pods are back; for the cause, run: kubectl kick explain " + o.String() +
+	unready := slices.ContainsFunc(o.pods, func(pod freshness.Pod) bool { return pod.NotReady })
+	if unready || len(o.pods) < int(o.workload.RolloutState().Replicas) {
+		return "keep the ready Pods until you know why another is missing or not ready, and run kubectl kick explain " + o.String() +
 			" -n " + o.namespace
 	}
 	return "delete the Pods of " + o.String()

@@ -55,7 +55,7 @@ func (h *sourceHistory) noteRotatedKeys(query *Query) {
 func (h *sourceHistory) noteRollout(o *owner, reviewed *review.Review, crashing []string) {
 	h.Facts.Rollouts = append(h.Facts.Rollouts, revocation.Rollout{
 		Owner: o.String(), Managed: o.effective.Managed(), Request: o.status(), Finished: reviewed.RolloutFinished(), Crashing: crashing,
-		AnyReady: slices.ContainsFunc(o.pods, func(pod freshness.Pod) bool { return !pod.NotReady && !pod.Terminating() }),
+		Pods: o.pods,
 	})
 }
 

@@ -18,6 +18,7 @@ import (
 // file, and fails if the rotation should not begin. The report is nil if there was no search.
 func Prepare(ctx context.Context, s *session.Session, query scan.Query, options Options) (*scan.Report, error) {
 	w := newSourceWait(s, scan.Query{In: query.In}, options)
+	w.goal.BeforeChange = true
 	state, err := statefile.Load(options.StateFile)
 	wasFinished := err == nil && state.Finished
 	if wasFinished || errors.Is(err, fs.ErrNotExist) {
