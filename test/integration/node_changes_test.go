@@ -63,6 +63,7 @@ var _ = Describe("A DaemonSet whose Nodes change", func() {
 			p.scan(ctx, unrelatedConfigMaps, withState).exit(ctx, 0)
 			rewrite(ctx, source, newPassword)
 			expectRestarts(ctx, 1, agent)
+			nextSecond()
 			replacePodsOn(ctx, added[0])
 		}, NodeTimeout(pollTimeout))
 

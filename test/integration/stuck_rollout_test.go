@@ -260,7 +260,8 @@ func failNode(ctx context.Context, node *corev1.Node, pods []corev1.Pod) {
 		ContainElement(HaveField("Effect", corev1.TaintEffectNoSchedule)))
 	i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Spec.NodeName == node.Name })
 	change(ctx, &pods[i], func(p *corev1.Pod) { p.Labels[testbed.LabelStopDelay] = "1h" })
-	status := `{"status":{"conditions":[{"type":"Ready","status":"False","reason":"NodeNotReady"}]}}`
+	nextSecond() // A Pod that is unready since the second of its start looks as if it were still starting.
+	status := `{"status":{"conditions":[{"type":"Ready","status":"False","lastTransitionTime":"` + time.Now().Format(time.RFC3339) + `"}]}}`
 	Expect(k8s.Status().Patch(ctx, &pods[i], client.RawPatch(types.StrategicMergePatchType, []byte(status)))).To(Succeed())
 }
 
