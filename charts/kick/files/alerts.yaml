@@ -3,7 +3,7 @@ groups:
 - name: kick
   rules:
   - alert: KickNoLeader
-    expr: (sum by (namespace) (kick_leader) < 1) or absent(kick_leader)
+    expr: (max by (namespace) (max_over_time(kick_leader[30m])) unless on (namespace) kick_leader == 1) or label_replace(absent_over_time(kick_leader[30m]), "namespace", "kick-system", "namespace", "")
     for: 5m
     labels:
       severity: critical
@@ -12,7 +12,7 @@ groups:
       description: Check KICK's Pods and their logs, and that Prometheus can scrape them. No change is lost, because the next leader catches up.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kicknoleader
   - alert: KickWebhookCertificateExpires
-    expr: min by (namespace) (kick_webhook_certificate_expiry_timestamp_seconds) - time() < 1209600
+    expr: min by (namespace) (last_over_time(kick_webhook_certificate_expiry_timestamp_seconds[3m])) - time() < 1209600
     for: 10m
     labels:
       severity: critical
@@ -21,7 +21,7 @@ groups:
       description: After it expires, the API server refuses new policies, and the chart value webhook.guard.failurePolicy decides whether kubectl rollout restart works. Run kubectl kick doctor.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickwebhookcertificateexpires
   - alert: KickLedgerWriteErrors
-    expr: sum by (namespace) (increase(kick_ledger_write_errors_total[15m])) > 0
+    expr: sum by (namespace) (increase(kick_ledger_write_errors_total[5m])) > 0
     for: 10m
     labels:
       severity: critical
@@ -30,8 +30,8 @@ groups:
       description: Restarts wait until KICK can record their changes. The manager's log names the error.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickledgerwriteerrors
   - alert: KickCannotProcessChanges
-    expr: max by (namespace, workload_namespace) (kick_namespace_oldest_unprocessed_seconds) > 60
-    for: 2m
+    expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_oldest_unprocessed_seconds[3m])) > 60
+    for: 4m
     labels:
       severity: warning
     annotations:
@@ -39,7 +39,7 @@ groups:
       description: Workloads are not restarted meanwhile, or restarts are not checked. kubectl kick doctor shows the error.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickcannotprocesschanges
   - alert: KickMemoryNearLimit
-    expr: go_gc_heap_live_bytes > 0.75 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
+    expr: last_over_time(go_gc_heap_live_bytes[3m]) > 0.75 * last_over_time(go_gc_gomemlimit_bytes[3m]) and on (job, instance) last_over_time(kick_build_info[3m])
     for: 5m
     labels:
       severity: warning
@@ -48,7 +48,7 @@ groups:
       description: Double the chart value resources.limits.memory.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickmemorynearlimit
   - alert: KickOutOfMemory
-    expr: kube_pod_container_status_last_terminated_reason{namespace="kick-system", pod=~"kick-.*", container="manager", reason="OOMKilled"} == 1 and on (namespace, pod) increase(kube_pod_container_status_restarts_total{namespace="kick-system", pod=~"kick-.*", container="manager"}[30m]) > 0
+    expr: last_over_time(kube_pod_container_status_last_terminated_reason{namespace="kick-system", pod=~"kick-.*", container="manager", reason="OOMKilled"}[3m]) == 1 and on (namespace, pod) increase(kube_pod_container_status_restarts_total{namespace="kick-system", pod=~"kick-.*", container="manager"}[30m]) > 0
     labels:
       severity: critical
     annotations:
@@ -56,7 +56,7 @@ groups:
       description: Double the chart value resources.limits.memory.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickoutofmemory
   - alert: KickNewPodsCrash
-    expr: max by (namespace, workload_namespace) (kick_namespace_restarts_crashing) > 0
+    expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_restarts_crashing[3m])) > 0
     labels:
       severity: warning
     annotations:
@@ -64,7 +64,7 @@ groups:
       description: The new value of a Secret or ConfigMap may be wrong. kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kicknewpodscrash
   - alert: KickRestartFailed
-    expr: max by (namespace, workload_namespace) (kick_namespace_requests{phase="Failed"}) > 0
+    expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_requests{phase="Failed"}[3m])) > 0
     labels:
       severity: warning
     annotations:
@@ -72,7 +72,7 @@ groups:
       description: New Pods did not become ready, or the restart was rolled back or removed. kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrestartfailed
   - alert: KickRequestStalled
-    expr: max by (namespace, workload_namespace) (kick_namespace_requests_stalled) > 0
+    expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_requests_stalled[3m])) > 0
     for: 15m
     labels:
       severity: warning
@@ -81,7 +81,7 @@ groups:
       description: kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrequeststalled
   - alert: KickRequestWaitsTooLong
-    expr: max by (namespace, workload_namespace) (kick_namespace_oldest_waiting_seconds) > 259200
+    expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_oldest_waiting_seconds[3m])) > 259200
     for: 5m
     labels:
       severity: warning
@@ -90,16 +90,16 @@ groups:
       description: kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workload, the reason and when the next window opens.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrequestwaitstoolong
   - alert: KickPolicyNotInForce
-    expr: max by (namespace) (kick_policies{ready="False"}) > 0
+    expr: max by (namespace) (max_over_time(kick_policies{ready="False"}[3m])) > 0
     for: 10m
     labels:
       severity: warning
     annotations:
       summary: "A KICK policy is not Ready (policies affected: {{ $value }})."
-      description: kubectl get kickpolicies -A shows the policies and the reasons.
+      description: kubectl get kickpolicies,clusterkickpolicies -A shows the policies and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickpolicynotinforce
   - alert: KickNotificationsNotDelivered
-    expr: max by (namespace) (kick_notifications_pending) > 0
+    expr: max by (namespace) (max_over_time(kick_notifications_pending[3m])) > 0
     for: 30m
     labels:
       severity: warning

@@ -1,12 +1,15 @@
 {{/*
 docs/operations.md has a runbook for each alert. Every replica reports the same gauges, so the rules do not sum them.
 The rules group by KICK's namespace, because a cluster may have two releases.
+A failed scrape ends a series at once, which would reset "for", so the rules read gauges over three minutes. Keep "for" longer than the range.
+Both halves of KickNoLeader have the same labels, because a change of labels resets "for" too. The rule selects no namespace, so that
+files/alerts.yaml works wherever KICK is installed.
 */}}
 {{- define "kick.alerts" -}}
 {{- $runbook := "https://github.com/kick-dev/kick/blob/main/docs/operations.md#" -}}
 {{- $team := "{{ $labels.workload_namespace }}" -}}
 - alert: KickNoLeader
-  expr: (sum by (namespace) (kick_leader) < 1) or absent(kick_leader)
+  expr: (max by (namespace) (max_over_time(kick_leader[30m])) unless on (namespace) kick_leader == 1) or label_replace(absent_over_time(kick_leader[30m]), "namespace", {{ include "kick.namespace" . | quote }}, "namespace", "")
   for: 5m
   labels:
     severity: critical
@@ -15,7 +18,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: Check KICK's Pods and their logs, and that Prometheus can scrape them. No change is lost, because the next leader catches up.
     runbook_url: {{ $runbook }}kicknoleader
 - alert: KickWebhookCertificateExpires
-  expr: min by (namespace) (kick_webhook_certificate_expiry_timestamp_seconds) - time() < {{ mul (int .Values.metrics.prometheusRule.certificateDays) 86400 }}
+  expr: min by (namespace) (last_over_time(kick_webhook_certificate_expiry_timestamp_seconds[3m])) - time() < {{ mul (int .Values.metrics.prometheusRule.certificateDays) 86400 }}
   for: 10m
   labels:
     severity: critical
@@ -24,7 +27,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: After it expires, the API server refuses new policies, and the chart value webhook.guard.failurePolicy decides whether kubectl rollout restart works. Run kubectl kick doctor.
     runbook_url: {{ $runbook }}kickwebhookcertificateexpires
 - alert: KickLedgerWriteErrors
-  expr: sum by (namespace) (increase(kick_ledger_write_errors_total[15m])) > 0
+  expr: sum by (namespace) (increase(kick_ledger_write_errors_total[5m])) > 0
   for: 10m
   labels:
     severity: critical
@@ -33,8 +36,8 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: Restarts wait until KICK can record their changes. The manager's log names the error.
     runbook_url: {{ $runbook }}kickledgerwriteerrors
 - alert: KickCannotProcessChanges
-  expr: max by (namespace, workload_namespace) (kick_namespace_oldest_unprocessed_seconds) > 60
-  for: 2m
+  expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_oldest_unprocessed_seconds[3m])) > 60
+  for: 4m
   labels:
     severity: warning
   annotations:
@@ -42,7 +45,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: Workloads are not restarted meanwhile, or restarts are not checked. kubectl kick doctor shows the error.
     runbook_url: {{ $runbook }}kickcannotprocesschanges
 - alert: KickMemoryNearLimit
-  expr: go_gc_heap_live_bytes > 0.75 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
+  expr: last_over_time(go_gc_heap_live_bytes[3m]) > 0.75 * last_over_time(go_gc_gomemlimit_bytes[3m]) and on (job, instance) last_over_time(kick_build_info[3m])
   for: 5m
   labels:
     severity: warning
@@ -52,7 +55,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     runbook_url: {{ $runbook }}kickmemorynearlimit
 {{- $pods := printf "namespace=%q, pod=~\"%s-.*\", container=\"manager\"" (include "kick.namespace" .) (include "kick.fullname" . | trunc 57) }}
 - alert: KickOutOfMemory
-  expr: kube_pod_container_status_last_terminated_reason{ {{- $pods }}, reason="OOMKilled"} == 1 and on (namespace, pod) increase(kube_pod_container_status_restarts_total{ {{- $pods -}} }[30m]) > 0
+  expr: last_over_time(kube_pod_container_status_last_terminated_reason{ {{- $pods }}, reason="OOMKilled"}[3m]) == 1 and on (namespace, pod) increase(kube_pod_container_status_restarts_total{ {{- $pods -}} }[30m]) > 0
   labels:
     severity: critical
   annotations:
@@ -60,7 +63,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: Double the chart value resources.limits.memory.
     runbook_url: {{ $runbook }}kickoutofmemory
 - alert: KickNewPodsCrash
-  expr: max by (namespace, workload_namespace) (kick_namespace_restarts_crashing) > 0
+  expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_restarts_crashing[3m])) > 0
   labels:
     severity: warning
     {{- include "kick.teamRoute" . }}
@@ -69,7 +72,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: The new value of a Secret or ConfigMap may be wrong. kubectl get kickrequests -n {{ $team }} shows the workloads.
     runbook_url: {{ $runbook }}kicknewpodscrash
 - alert: KickRestartFailed
-  expr: max by (namespace, workload_namespace) (kick_namespace_requests{phase="Failed"}) > 0
+  expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_requests{phase="Failed"}[3m])) > 0
   labels:
     severity: warning
     {{- include "kick.teamRoute" . }}
@@ -78,7 +81,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: New Pods did not become ready, or the restart was rolled back or removed. kubectl get kickrequests -n {{ $team }} shows the workloads.
     runbook_url: {{ $runbook }}kickrestartfailed
 - alert: KickRequestStalled
-  expr: max by (namespace, workload_namespace) (kick_namespace_requests_stalled) > 0
+  expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_requests_stalled[3m])) > 0
   for: 15m
   labels:
     severity: warning
@@ -88,7 +91,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: kubectl get kickrequests -n {{ $team }} shows the workloads and the reasons.
     runbook_url: {{ $runbook }}kickrequeststalled
 - alert: KickRequestWaitsTooLong
-  expr: max by (namespace, workload_namespace) (kick_namespace_oldest_waiting_seconds) > {{ mul (int .Values.metrics.prometheusRule.waitingHours) 3600 }}
+  expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_oldest_waiting_seconds[3m])) > {{ mul (int .Values.metrics.prometheusRule.waitingHours) 3600 }}
   for: 5m
   labels:
     severity: warning
@@ -98,16 +101,16 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: kubectl get kickrequests -n {{ $team }} shows the workload, the reason and when the next window opens.
     runbook_url: {{ $runbook }}kickrequestwaitstoolong
 - alert: KickPolicyNotInForce
-  expr: max by (namespace) (kick_policies{ready="False"}) > 0
+  expr: max by (namespace) (max_over_time(kick_policies{ready="False"}[3m])) > 0
   for: 10m
   labels:
     severity: warning
   annotations:
     summary: "A KICK policy is not Ready (policies affected: {{ `{{ $value }}` }})."
-    description: kubectl get kickpolicies -A shows the policies and the reasons.
+    description: kubectl get kickpolicies,clusterkickpolicies -A shows the policies and the reasons.
     runbook_url: {{ $runbook }}kickpolicynotinforce
 - alert: KickNotificationsNotDelivered
-  expr: max by (namespace) (kick_notifications_pending) > 0
+  expr: max by (namespace) (max_over_time(kick_notifications_pending[3m])) > 0
   for: 30m
   labels:
     severity: warning
