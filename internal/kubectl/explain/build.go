@@ -2,7 +2,6 @@ package explain
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -244,7 +243,10 @@ func sourcesOf(in Input) []Source {
 		if at, known := in.Facts.Changes[reference.Source]; known {
 			source.ChangedAt = &at
 		}
-		source.Keys = slices.Sorted(maps.Keys(in.Facts.Keys[reference.Source]))
+		if followedByKey := in.Facts.Keys[reference.Source] != nil; followedByKey {
+			// KICK also follows an optional key that does not exist, and so has no change time.
+			source.Keys = slices.Sorted(slices.Values(reference.Keys))
+		}
 		sources = append(sources, source)
 	}
 	if manual := in.Facts.Manual; manual != nil {
