@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -51,6 +52,8 @@ type Config struct {
 	Metrics *report.Metrics
 	Events  *report.Events
 	Now     func() time.Time
+	// ClusterWide is true if KICK has permission to read namespaces.
+	ClusterWide bool
 	// Unfinished records the reconciles that fail.
 	Unfinished *queue.Unfinished[types.NamespacedName]
 }
@@ -157,8 +160,20 @@ func (r *Controller) updateStatus(
 	}
 	before := meta.FindStatusCondition(current.Status.Conditions, v1alpha1.ConditionReady)
 	if before == nil || before.Reason != result.reason {
-		report.Log(ctrl.LoggerFrom(ctx), result.stalled, "notification status changed", "reason", result.reason, "message", result.message)
+		// The deletion of a namespace may remove the Secret before the notification.
+		needsAction := result.stalled && !r.namespaceTerminating(ctx, current.Namespace)
+		report.Log(ctrl.LoggerFrom(ctx), needsAction, "notification status changed", "reason", result.reason, "message", result.message)
 		r.Events.NotificationStatusChanged(changed, result.reason, result.message, result.stalled)
 	}
 	return nil
+}
+
+// namespaceTerminating reports whether a namespace is known to be terminating.
+func (r *Controller) namespaceTerminating(ctx context.Context, name string) bool {
+	if !r.ClusterWide {
+		return false
+	}
+	var namespace corev1.Namespace
+	err := r.Client.Get(ctx, client.ObjectKey{Name: name}, &namespace)
+	return err == nil && namespace.Status.Phase == corev1.NamespaceTerminating
 }
