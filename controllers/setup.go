@@ -234,7 +234,7 @@ func New(cluster Cluster, options Options) *Controllers {
 	}
 	notifier := notifications.New(notifications.Config{
 		Client: cluster.Client, Sources: resolver.Sources, Options: options.Notifications, Metrics: counters, Events: recorder, Now: now,
-		Unfinished: queue.NewUnfinished[types.NamespacedName](now),
+		Unfinished: queue.NewUnfinished[types.NamespacedName](now), ClusterWide: resolver.ClusterWide(),
 	})
 	c.failures = &failureReporter{
 		client: cluster.Client, namespace: options.Namespace, workloads: resolver.Workloads, events: recorder, now: now,
