@@ -2,11 +2,14 @@ package chart
 
 import (
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/model/rulefmt"
+	promrules "github.com/prometheus/prometheus/rules"
 )
 
 // A course is an hour of scrapes of the replicas a and b, with one character a minute: "." is healthy, "X" is in trouble, and "_" is a
@@ -140,23 +143,27 @@ func (s signal) values(scrapes string) string {
 	return text.String()
 }
 
-// timeline evaluates a rule once a minute, and returns "F" for each minute in which it fires and "." for the others. As in Prometheus, an
-// alert fires once the query has returned the same labels throughout "for". Prometheus's package rules would add the clients of three
-// cloud providers to the build.
+// timeline lets Prometheus's rule engine evaluate a rule once a minute. It returns "F" for each minute in which the alert fires, and "."
+// for the others.
 func timeline(t *testing.T, rule rulefmt.Rule, series string) string {
 	t.Helper()
-	stored := minuteSeries(t, series)
+	expr, err := promQL.ParseExpr(rule.Expr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	alert := promrules.NewAlertingRule(rule.Alert, expr, time.Duration(rule.For), time.Duration(rule.KeepFiringFor),
+		labels.FromMap(rule.Labels), labels.EmptyLabels(), labels.EmptyLabels(), "", true, slog.Default())
+	query := promrules.EngineQueryFunc(newEngine(t), minuteSeries(t, series))
 	states := []byte(strings.Repeat(".", courseMinutes))
-	var previous map[string]time.Duration
 	for minute := range states {
-		active := map[string]time.Duration{}
-		for _, alert := range resultLabels(t, rule.Expr, stored, time.Duration(minute)*time.Minute) {
-			if previous[alert] >= time.Duration(rule.For) {
-				states[minute] = 'F'
-			}
-			active[alert] = previous[alert] + time.Minute
+		now := time.Unix(int64(60*minute), 0)
+		alert.SetEvaluationTimestamp(now)
+		if _, err := alert.Eval(t.Context(), 0, now, query, nil, 0); err != nil {
+			t.Fatal(err)
 		}
-		previous = active
+		if alert.State() == promrules.StateFiring {
+			states[minute] = 'F'
+		}
 	}
 	return string(states)
 }

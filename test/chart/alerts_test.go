@@ -12,7 +12,6 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/rulefmt"
 	"github.com/prometheus/prometheus/promql"
-	"github.com/prometheus/prometheus/storage"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 )
@@ -207,17 +206,7 @@ func TestAlertsAboutRequestsNameTheTeam(t *testing.T) {
 // firing asks Prometheus's own engine after an hour of the series, and returns the labels of each alert.
 func firing(t *testing.T, query, series string) []string {
 	t.Helper()
-	return resultLabels(t, query, minuteSeries(t, series), time.Hour)
-}
-
-// resultLabels returns the labels of each result of a query, at a time after the first sample.
-func resultLabels(t *testing.T, query string, series storage.Queryable, after time.Duration) []string {
-	t.Helper()
-	engine := promql.NewEngine(promql.EngineOpts{
-		MaxSamples: 10_000, Timeout: time.Minute, LookbackDelta: 5 * time.Minute, Parser: promQL,
-	})
-	defer func() { _ = engine.Close() }()
-	asked, err := engine.NewInstantQuery(t.Context(), series, nil, query, time.Unix(0, 0).Add(after))
+	asked, err := newEngine(t).NewInstantQuery(t.Context(), minuteSeries(t, series), nil, query, time.Unix(3600, 0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -232,4 +221,10 @@ func resultLabels(t *testing.T, query string, series storage.Queryable, after ti
 	}
 	slices.Sort(found)
 	return found
+}
+
+func newEngine(t *testing.T) *promql.Engine {
+	engine := promql.NewEngine(promql.EngineOpts{MaxSamples: 10_000, Timeout: time.Minute, LookbackDelta: 5 * time.Minute, Parser: promQL})
+	t.Cleanup(func() { _ = engine.Close() })
+	return engine
 }
