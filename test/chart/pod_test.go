@@ -258,12 +258,17 @@ func TestTheDefaultMemoryRequestDoesNotExceedTheLimit(t *testing.T) {
 }
 
 func TestTheImageTagDefaultsToTheChartVersion(t *testing.T) {
+	chart, err := loaded()
+	if err != nil {
+		t.Fatal(err)
+	}
+	version := chart.AppVersion()
 	digest := "sha256:" + strings.Repeat("a", 64)
 	for values, want := range map[string]string{
-		"":                                "ghcr.io/kick-dev/kick:v0.1.0",
+		"":                                "ghcr.io/kick-dev/kick:" + version,
 		`image: {tag: v9}`:                "ghcr.io/kick-dev/kick:v9",
 		`image: {digest: ` + digest + `}`: "ghcr.io/kick-dev/kick@" + digest,
-		`image: {repository: local/x}`:    "local/x:v0.1.0",
+		`image: {repository: local/x}`:    "local/x:" + version,
 	} {
 		if got := deployment(t, values).Spec.Template.Spec.Containers[0].Image; got != want {
 			t.Errorf("with %q the image is %q, want %q", values, got, want)
