@@ -18,6 +18,8 @@ jobs:
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    # The real node has yet to run on GitHub, and with cgroup v2.
+    continue-on-error: ${{ matrix.part == 'node' }}
     strategy:
       fail-fast: false
       matrix:

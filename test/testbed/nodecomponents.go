@@ -25,7 +25,7 @@ const (
 	KubeProxy  = "kube-proxy"
 )
 
-//go:embed node
+//go:embed all:node
 var nodeConfiguration embed.FS
 
 func (p nodeProcess) nodeFile(name string) string { return filepath.Join(nodeDir(p.options.Dir), name) }
