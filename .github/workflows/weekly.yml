@@ -42,6 +42,8 @@ jobs:
           cache-dependency-path: "**/go.sum"
       - run: brew install cosign
       - run: make test-unit
+        env:
+          KICK_CI: "true"
 
   kind:
     runs-on: ubuntu-24.04

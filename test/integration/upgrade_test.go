@@ -44,7 +44,7 @@ func buildPrevious(ctx context.Context, previousCommit string) (chart, manager s
 // skipOutsideCI skips the spec with a warning. In CI, where nobody reads the log of a green run, it fails the spec.
 func skipOutsideCI(reason string) {
 	GinkgoHelper()
-	if os.Getenv("CI") != "" {
+	if os.Getenv("KICK_CI") != "" {
 		Fail(reason)
 	}
 	AddReportEntry("WARNING: THIS SPEC HAS NOT RUN", reason) // Ginkgo prints the reason of a skip only with -v.

@@ -36,7 +36,7 @@ func browser(t *testing.T) string {
 		}
 	}
 	const missing = "No Chromium is on the PATH. Install one, such as Debian's package chromium, or name it with " + browserEnv + "."
-	if os.Getenv("CI") != "" {
+	if os.Getenv("KICK_CI") != "" {
 		t.Fatal(missing)
 	}
 	t.Skip(missing)

@@ -35,9 +35,11 @@ runs:
     - if: inputs.root != 'true'
       shell: bash
       run: ${{ inputs.command }}
+      env:
+        KICK_CI: "true"
     - if: inputs.root == 'true'
       shell: bash
       run: |
         git config --global safe.directory '*'
-        sudo env "PATH=$PATH" "HOME=$HOME" CI=true ${{ inputs.command }}
+        sudo env "PATH=$PATH" "HOME=$HOME" KICK_CI=true ${{ inputs.command }}
         sudo chown -R "$USER" ~/.cache .

@@ -6,10 +6,11 @@ import (
 	"testing"
 )
 
-// OutsideCI skips the test. In CI, where nobody reads the log of a green run, it fails the test.
+// OutsideCI skips the test. In KICK's own CI, where nobody reads the log of a green run, it fails the test. Other people's pipelines set
+// CI too, so that variable does not count.
 func OutsideCI(t testing.TB, reason string) {
 	t.Helper()
-	if os.Getenv("CI") != "" {
+	if os.Getenv("KICK_CI") != "" {
 		t.Fatal(reason)
 	}
 	t.Skip(reason)
