@@ -30,12 +30,7 @@ func TestDependabotUpdatesEveryModuleThatIsNotPinned(t *testing.T) {
 			known = append(known, update.Directories...)
 		}
 	}
-	var modules []string
-	for _, pattern := range []string{"go.mod", "hack/*/go.mod", "test/*/go.mod", "test/testbed/components/*/go.mod"} {
-		for _, file := range must(fs.Glob(os.DirFS(checkout), pattern)) {
-			modules = append(modules, path.Dir("/"+file))
-		}
-	}
+	modules := moduleFolders()
 	slices.Sort(known)
 	slices.Sort(modules)
 	if !slices.Equal(known, modules) {
@@ -62,4 +57,25 @@ func TestCIGoesOnAfterAFailureAndEndsWithEachResult(t *testing.T) {
 	}
 	_, err = command(t.Context(), nil, script, "clusters", "rcae")
 	wantError(t, err, `no part "rcae"`)
+}
+
+func moduleFolders() (modules []string) {
+	for _, pattern := range []string{"go.mod", "hack/*/go.mod", "test/*/go.mod", "test/testbed/components/*/go.mod"} {
+		for _, file := range must(fs.Glob(os.DirFS(checkout), pattern)) {
+			modules = append(modules, path.Dir("/"+file))
+		}
+	}
+	return modules
+}
+
+func TestEveryModuleHasTheToolchainThatTheREADMENames(t *testing.T) {
+	named := regexp.MustCompile(`Go (\d+\.\d+\.\d+)`).FindStringSubmatch(read(filepath.Join(checkout, "README.md")))
+	if named == nil {
+		t.Fatal("README.md names no version of Go")
+	}
+	for _, folder := range moduleFolders() {
+		if want := "toolchain go" + named[1] + "\n"; !strings.Contains(read(filepath.Join(checkout, folder, "go.mod")), want) {
+			t.Errorf("the module in %s lacks %s", folder, want)
+		}
+	}
 }

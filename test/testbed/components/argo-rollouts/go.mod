@@ -2,6 +2,8 @@ module github.com/kick-dev/kick/test/testbed/components/argo-rollouts
 
 go 1.26.1
 
+toolchain go1.26.8
+
 tool github.com/argoproj/argo-rollouts/cmd/rollouts-controller
 
 require (

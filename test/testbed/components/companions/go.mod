@@ -2,6 +2,8 @@ module github.com/kick-dev/kick/test/testbed/components/companions
 
 go 1.26.0
 
+toolchain go1.26.8
+
 tool (
 	helm.sh/helm/v4/cmd/helm
 	sigs.k8s.io/kwok/cmd/kwok

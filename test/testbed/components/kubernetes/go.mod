@@ -2,6 +2,8 @@ module github.com/kick-dev/kick/test/testbed/components/kubernetes
 
 go 1.26.0
 
+toolchain go1.26.8
+
 require (
 	github.com/spf13/cobra v1.10.2
 	k8s.io/component-base v0.37.2
