@@ -17,13 +17,21 @@ import (
 
 func (r *release) path(file string) string { return filepath.Join(r.out, file) }
 
+const buildTags = "grpcnotrace"
+
+func (r *release) packageOf(b binary) string { return "./" + filepath.Join(r.commands, b.command) }
+
+func (b binary) environment() []string {
+	return []string{"CGO_ENABLED=0", "GOOS=" + b.os, "GOARCH=" + b.arch}
+}
+
 // buildBinaries compiles every command for its platforms. The same sources and the same Go make the same binaries.
 func (r *release) buildBinaries(ctx context.Context) error {
 	for i, b := range r.binaries {
 		r.progress("  %s, %d of %d", b.file(), i+1, len(r.binaries))
-		build := exec.CommandContext(ctx, "go", "build", "-v", "-tags", "grpcnotrace", "-trimpath", "-buildvcs=false",
-			"-ldflags", r.linkerFlags(), "-o", r.path(b.file()), "./"+filepath.Join(r.commands, b.command))
-		build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+b.os, "GOARCH="+b.arch)
+		build := exec.CommandContext(ctx, "go", "build", "-v", "-tags", buildTags, "-trimpath", "-buildvcs=false",
+			"-ldflags", r.linkerFlags(), "-o", r.path(b.file()), r.packageOf(b))
+		build.Env = append(os.Environ(), b.environment()...)
 		if err := r.compile(build); err != nil {
 			return wrapError(b.file(), err)
 		}

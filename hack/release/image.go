@@ -22,6 +22,8 @@ import (
 // caBundleFile is the first place in which Go looks for public CAs on Linux. Receivers of messages and traces need them.
 const caBundleFile = "etc/ssl/certs/ca-certificates.crt"
 
+const licensesFolder = "licenses/"
+
 // imageArchive is for `docker load`, whose format holds one architecture for a tag.
 func (r *release) imageArchive(b binary) string {
 	return fmt.Sprintf("kick-image_%s_%s_%s.tar", r.version, b.os, b.arch)
@@ -58,10 +60,10 @@ func caBundle() []byte {
 	return all
 }
 
-func (r *release) assembleImages(context.Context) error {
+func (r *release) assembleImages(ctx context.Context) error {
 	var images []mutate.IndexAddendum
 	for _, b := range r.binariesFor(managerCommand) {
-		image, err := r.imageOf(b)
+		image, err := r.imageOf(ctx, b)
 		if err != nil {
 			return fmt.Errorf("assemble the image for %s: %w", b.platform, err)
 		}
@@ -77,14 +79,19 @@ func (r *release) assembleImages(context.Context) error {
 	return r.writeIndex(mutate.AppendManifests(empty.Index, images...))
 }
 
-func (r *release) imageOf(b binary) (v1.Image, error) {
+func (r *release) imageOf(ctx context.Context, b binary) (v1.Image, error) {
 	program, err := os.ReadFile(r.path(b.file()))
 	if err != nil {
 		return nil, err
 	}
-	files, err := pack(
-		entry{"etc/", executable, nil}, entry{"etc/ssl/", executable, nil}, entry{"etc/ssl/certs/", executable, nil},
-		entry{caBundleFile, readable, caBundle()}, entry{managerCommand, executable, program})
+	legal, err := r.legalEntries(ctx, b, licensesFolder)
+	if err != nil {
+		return nil, err
+	}
+	files, err := pack(append([]entry{
+		{"etc/", executable, nil}, {"etc/ssl/", executable, nil}, {"etc/ssl/certs/", executable, nil},
+		{caBundleFile, readable, caBundle()}, {managerCommand, executable, program}, {licensesFolder, executable, nil},
+	}, legal...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -34,17 +34,17 @@ func (r *release) pluginArchive(b binary) string {
 func (r *release) krewVersion() string { return "v" + chartVersion(r.version) }
 
 // packPlugins writes an archive for each platform.
-func (r *release) packPlugins(context.Context) error {
-	license, err := os.ReadFile("LICENSE")
-	if err != nil {
-		return err
-	}
+func (r *release) packPlugins(ctx context.Context) error {
 	for _, b := range r.binariesFor(pluginCommand) {
 		program, err := os.ReadFile(r.path(b.file()))
 		if err != nil {
 			return err
 		}
-		entries := []entry{{b.command + b.extension(), executable, program}, {"LICENSE", readable, license}}
+		entries, err := r.legalEntries(ctx, b, "")
+		if err != nil {
+			return err
+		}
+		entries = append(entries, entry{b.command + b.extension(), executable, program})
 		if b.os != "windows" {
 			entries = append(entries, completionScript)
 		}

@@ -115,7 +115,8 @@ func sample(t *testing.T, platforms string) *release {
 	skip.IfShort(t)
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod": sampleModule, "cmd/manager/main.go": sampleMain, "cmd/kubectl-kick/main.go": sampleMain, "LICENSE": "",
+		"go.mod": sampleModule, "cmd/manager/main.go": sampleMain, "cmd/kubectl-kick/main.go": sampleMain, "LICENSE": "our terms",
+		"part/LICENSE.md": "their terms", "part/NOTICE": "their notice",
 		"part/go.mod": "module example.test/part\n\ngo 1.26\n", "part/part.go": "package part\n",
 		"kick/templates/generated/crd.a.yaml": "", "kick/values.yaml": "image: {repository: registry/kick}",
 	} {
