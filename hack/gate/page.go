@@ -21,9 +21,8 @@ Which checks a restart bypasses depends on how it was requested:
 - **~--override~**: you added this flag to a manual restart. You need the RBAC verb ~override~ on ~kickrequests~.
 - **~--override-suspend~**: you added this flag to ~--override~. You also need permission to edit each suspended policy.`
 
-const notes = `- ~kubectl kick restart~ needs no override to end the wait for a failed Helm release, or for a release of an Argo Rollout.
-  The Pods then run the old code with the current content. A redirected restart keeps waiting, because a script that runs
-  ~kubectl rollout restart~ does not know about the release.
+const notes = `- After a manual restart has bypassed a release, the Pods run the old code with the current content. A script that runs
+  ~kubectl rollout restart~ does not know about the release, which is why a redirected restart waits.
 - If a ClusterKickPolicy sets ~overrideRight: Cluster~, an override bypasses its checks only if you also have the RBAC verb
   ~override~ on ~clusterkickpolicies~.
 - KICK ignores overrides if it runs without the webhook that checks these permissions.
