@@ -17,7 +17,6 @@ const (
 	WaveUpdate             = WavePrefix + "update-on-config-change"
 	WaveConfigMaps         = WavePrefix + "extra-configmaps"
 	WaveSecrets            = WavePrefix + "extra-secrets"
-	WaveHash               = WavePrefix + "config-hash"
 	WaveSchedulingDisabled = WavePrefix + "scheduling-disabled"
 )
 
