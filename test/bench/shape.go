@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/fixture"
 )
 
 // The contents of every namespace. No workload consumes the releases or the other sources.
@@ -123,9 +124,7 @@ func (s Shape) workloads() []client.Object {
 	var objects []client.Object
 	for i := range s.Namespaces * workloadsPerNamespace {
 		key := s.app(i)
-		objects = append(objects, deployment(key, corev1.EnvFromSource{
-			SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: key.Name}},
-		}, fromConfigMap(key.Name)))
+		objects = append(objects, deployment(key, fixture.FromSecret(key.Name), fromConfigMap(key.Name)))
 	}
 	for i := range s.Sharers {
 		objects = append(objects, deployment(sharedConsumer(i), fromConfigMap(sharedName)))
@@ -156,17 +155,7 @@ func configMap(namespace, name string, size int) *corev1.ConfigMap {
 }
 
 func deployment(key client.ObjectKey, sources ...corev1.EnvFromSource) *appsv1.Deployment {
-	labels := map[string]string{"app": key.Name}
-	return &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name, Labels: labels},
-		Spec: appsv1.DeploymentSpec{
-			Selector: &metav1.LabelSelector{MatchLabels: labels},
-			Template: corev1.PodTemplateSpec{
-				ObjectMeta: metav1.ObjectMeta{Labels: labels},
-				Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app", EnvFrom: sources}}},
-			},
-		},
-	}
+	return fixture.Deployment(fixture.Named(key.Namespace, key.Name), sources...)
 }
 
 // policyName is the name of the policy of every namespace.

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/test/internal/fixture"
 	"github.com/kick-dev/kick/test/internal/poll"
 )
 
@@ -35,9 +36,7 @@ func newNamespace(t *testing.T) string {
 	return created.Name
 }
 
-func named(namespace, name string) metav1.ObjectMeta {
-	return metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{"app": name}}
-}
+var named = fixture.Named
 
 func secret(namespace, name, value string) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: named(namespace, name), Data: map[string][]byte{"key": []byte(value)}}
@@ -45,19 +44,13 @@ func secret(namespace, name, value string) *corev1.Secret {
 
 // template consumes the Secret of a name.
 func template(name, source string) corev1.PodTemplateSpec {
-	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": name}},
-		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app", EnvFrom: []corev1.EnvFromSource{
-			{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: source}}},
-		}}}},
-	}
+	return deployment("", name, source).Spec.Template
 }
 
 func deployment(namespace, name, source string) *appsv1.Deployment {
-	return &appsv1.Deployment{ObjectMeta: named(namespace, name), Spec: appsv1.DeploymentSpec{
-		Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": name}}, Template: template(name, source),
-		RevisionHistoryLimit: ptr.To[int32](1000),
-	}}
+	d := fixture.Deployment(named(namespace, name), fixture.FromSecret(source))
+	d.Spec.RevisionHistoryLimit = ptr.To[int32](1000)
+	return d
 }
 
 // selectAllPolicy is a policy that manages every workload of a namespace and acts at once.

@@ -24,6 +24,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/internal/argo"
+	"github.com/kick-dev/kick/test/internal/fixture"
 	"github.com/kick-dev/kick/test/internal/pluginwait"
 	"github.com/kick-dev/kick/test/testbed"
 )
@@ -82,15 +83,10 @@ func (s *scenario) secret(name string) *corev1.Secret {
 // deployment has two Pods that read a Secret. They need a moment to start: otherwise the count of available Pods may never change, and
 // Argo's controller then rests for 30 seconds between two evictions.
 func (s *scenario) deployment(name, source string) *appsv1.Deployment {
-	labels := s.named(name).Labels
-	from := corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: source}}}
-	return &appsv1.Deployment{ObjectMeta: s.named(name), Spec: appsv1.DeploymentSpec{
-		Replicas: ptr.To[int32](2), Selector: &metav1.LabelSelector{MatchLabels: labels},
-		Template: corev1.PodTemplateSpec{
-			ObjectMeta: metav1.ObjectMeta{Labels: labels, Annotations: map[string]string{testbed.LabelStartDelay: "1s"}},
-			Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app", EnvFrom: []corev1.EnvFromSource{from}}}},
-		},
-	}}
+	d := fixture.Deployment(s.named(name), fixture.FromSecret(source))
+	d.Spec.Replicas = ptr.To[int32](2)
+	d.Spec.Template.Annotations = map[string]string{testbed.LabelStartDelay: "1s"}
+	return d
 }
 
 // policy manages all Deployments and Rollouts, and acts at once.
