@@ -54,11 +54,15 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 		{"outage: reads of sources", report.Traffic["outage"].SourceReads(), shape.Missed + keyReads},
 		{"metadata touches: reads", report.Traffic["touches"].Reads(), shape.Touches},
 		{"metadata touches: writes", report.Traffic["touches"].Writes(), namespaces},
+		{"deploys: restarts", report.Traffic["deploys"].restarts(), 0},
 		{"idle: requests", report.Traffic["idle"].Total(), 0},
 	} {
 		if tc.got > tc.atMost {
 			t.Errorf("%s: %d, want at most %d", tc.what, tc.got, tc.atMost)
 		}
+	}
+	if got := report.Traffic["burst"].restarts(); got < shape.Burst {
+		t.Errorf("%d of %d restarts were counted", got, shape.Burst)
 	}
 	capped := slices.IndexFunc(report.Rows, func(r *Row) bool { return r.Measure == maxConcurrentRow })
 	if capped < 0 || report.Rows[capped].Measured == 0 || !report.Rows[capped].Met() {

@@ -13,22 +13,28 @@ import (
 // experiment changes sources and waits for the rollouts. It returns each workload's time from change to restart.
 type experiment func(context.Context) ([]time.Duration, error)
 
-// restarts runs the trigger and waits until the workloads have restarted. The latencies count from the time that the trigger returns.
+// restarts is rollouts, and also waits until KICK's requests have succeeded.
 func (b *bench) restarts(ctx context.Context, keys []client.ObjectKey, trigger func() (time.Time, error)) ([]time.Duration, error) {
+	latencies, err := b.rollouts(ctx, keys, trigger)
+	if err != nil || b.replaced {
+		return latencies, err
+	}
+	return latencies, b.watcher.settled(ctx, keys, v1alpha1.PhaseSucceeded)
+}
+
+// rollouts runs the trigger and waits until the workloads have rolled out. The latencies count from the time that the trigger returns.
+func (b *bench) rollouts(ctx context.Context, keys []client.ObjectKey, trigger func() (time.Time, error)) ([]time.Duration, error) {
 	before := b.watcher.stampsOf(keys)
 	began, err := trigger()
 	if err != nil {
 		return nil, err
 	}
 	var latencies []time.Duration
-	err = poll(ctx, intervalFor(keys), fmt.Sprintf("%d restarts", len(keys)), func() (bool, error) {
+	err = poll(ctx, intervalFor(keys), fmt.Sprintf("%d rollouts", len(keys)), func() (bool, error) {
 		latencies = b.watcher.latencies(before, began)
 		return len(latencies) == len(keys) && b.watcher.rolledOut(keys) == len(keys), nil
 	})
-	if err != nil || b.replaced {
-		return latencies, err
-	}
-	return latencies, b.watcher.settled(ctx, keys, v1alpha1.PhaseSucceeded)
+	return latencies, err
 }
 
 // restartApps changes the workloads' own Secrets at once.
@@ -63,7 +69,11 @@ func (b *bench) restartBurst(ctx context.Context) ([]time.Duration, error) {
 type outcome struct {
 	Latencies
 	Cost
+	// lastReady is the time from the change until the last new Pod was ready, if all workloads were changed at once.
+	lastReady time.Duration
 }
+
+const lastReadyRow = "last Pod ready"
 
 // record runs an experiment and stores its latencies and KICK's traffic under a name.
 func (b *bench) record(ctx context.Context, name string, run experiment) (outcome, error) {
@@ -86,7 +96,7 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 	b.report.Stamps[name] = latenciesOf(latencies)
 	b.report.Costs[name] = cost
 	fmt.Fprintf(b.out, "  %s: last stamp %s, CPU %s; %s\n", name, b.report.Stamps[name].Max.Round(time.Millisecond), cost.CPU, traffic)
-	return outcome{b.report.Stamps[name], cost}, err
+	return outcome{b.report.Stamps[name], cost, b.report.Stamps[name].Max + b.watcher.readyAfterLastStamp()}, err
 }
 
 // oneChange measures changes of Secrets with one consumer each.
@@ -110,6 +120,7 @@ func fanOut(ctx context.Context, b *bench) error {
 	}
 	name := fmt.Sprintf("1 change, %d consumers", b.shape.Sharers)
 	b.report.add(name, "last stamp", got.Max.Seconds(), "s")
+	b.report.add(name, lastReadyRow, got.lastReady.Seconds(), "s")
 	b.report.add(name, "requests per consumer", got.RequestsPerRestart, "").atMost(requestsPerConsumer)
 	return nil
 }
@@ -123,6 +134,7 @@ func burst(ctx context.Context, b *bench) error {
 	name := fmt.Sprintf("%d sources changed at once", b.shape.Burst)
 	b.report.add(name, "change → stamp, p50", got.P50.Seconds(), "s")
 	b.report.add(name, "last stamp", got.Max.Seconds(), "s")
+	b.report.add(name, lastReadyRow, got.lastReady.Seconds(), "s")
 	b.report.add(name, "requests per change", got.RequestsPerRestart, "")
 	return b.reportUsage(name)
 }

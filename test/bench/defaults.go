@@ -45,6 +45,9 @@ func withDefaults(ctx context.Context, b *bench) error {
 		}
 		name := "defaults: " + fmt.Sprintf(e.title, len(e.keys))
 		b.report.addLatencies(name, got.Latencies)
+		if atOnce := e.name != "change"; atOnce {
+			b.report.add(name, lastReadyRow, got.lastReady.Seconds(), "s")
+		}
 		b.report.add(name, "requests per restart", got.RequestsPerRestart, "")
 		b.report.add(name, "CPU", got.CPU.Seconds(), "s")
 	}

@@ -31,8 +31,9 @@ var phases = []phase{
 	{name: "bytes", optional: true, run: doubledBytes},
 	{name: "big-secret", optional: true, run: bigSecret},
 	{name: "one-policy", optional: true, run: onePolicy},
-	// This phase changes the settings for good.
+	// These phases change the settings for good.
 	{name: "defaults", run: defaults},
+	{name: "deploys", run: deploys},
 	// These phases add workloads for good.
 	{name: "leak", optional: true, run: leak},
 	{name: "stuck-tenant", run: stuckTenant},

@@ -134,3 +134,8 @@ func (m *manager) waitForIdleTraffic(ctx context.Context, mark testbed.AuditMark
 	})
 	return traffic, err
 }
+
+// restarts counts the patches of workloads.
+func (t Traffic) restarts() int {
+	return t.sum(func(verb, resource string) bool { return verb == "patch" && resource == "deployments" })
+}

@@ -27,6 +27,8 @@ type watcher struct {
 	complete map[client.ObjectKey]bool
 	stamps   map[client.ObjectKey]stamp
 	phases   map[client.ObjectKey]v1alpha1.Phase
+	// lastStampAt and lastReadyAt are when any workload last got a new generation, and last completed a rollout.
+	lastStampAt, lastReadyAt time.Time
 	// due holds the workloads that have waited for the concurrency limit or have restarted.
 	due map[client.ObjectKey]bool
 
@@ -35,7 +37,7 @@ type watcher struct {
 	most                int
 }
 
-// stamp is a generation of a workload and the time at which the watch first showed it. Only restarts change workloads here.
+// stamp is a generation of a workload and the time at which the watch first showed it. Only restarts and deploys cause one.
 type stamp struct {
 	generation int64
 	seen       time.Time
@@ -79,12 +81,16 @@ func (w *watcher) deployment(object any) {
 	key := client.ObjectKeyFromObject(shown.Object())
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if shown.RolloutState().Complete && !w.complete[key] {
+		w.lastReadyAt = now
+	}
 	w.complete[key] = shown.RolloutState().Complete
 	if w.watched[key] {
 		w.countIncomplete(key)
 	}
 	if generation := shown.Object().GetGeneration(); generation != w.stamps[key].generation {
 		w.stamps[key] = stamp{generation: generation, seen: now}
+		w.lastStampAt = now
 	}
 }
 
@@ -207,6 +213,13 @@ func (w *watcher) latencies(before map[client.ObjectKey]stamp, began time.Time) 
 		}
 	}
 	return latencies
+}
+
+// readyAfterLastStamp is the time from the last restart until the last Pod was ready.
+func (w *watcher) readyAfterLastStamp() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.lastReadyAt.Sub(w.lastStampAt)
 }
 
 // settled waits until each workload's request has reached one of the phases.
