@@ -78,7 +78,8 @@ const (
 	ReasonMinInterval = "MinInterval"
 	// ReasonEvictionBlocked (WaitingForGate): Argo Rollouts would be unable to evict the Pods: unready Pods use up `maxUnavailable`, a
 	// PodDisruptionBudget never allows a disruption, two budgets select the same Pod, the Rollout reports `InvalidSpec`, or the Argo
-	// Rollouts controller is not responding.
+	// Rollouts controller is not responding. Or a workload with the `Recreate` strategy has a Pod that Kubernetes cannot stop, usually on a
+	// node that is down, so a restart would leave the workload without Pods.
 	// Do: Fix what the message names. An override does not bypass this check.
 	ReasonEvictionBlocked = "EvictionBlocked"
 	// ReasonDowntime (WaitingForGate): restarting the Argo Rollout could take down all Pods that serve the same traffic, for example

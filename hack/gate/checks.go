@@ -94,7 +94,7 @@ var checks = map[gate.CheckName]check{
 			in.LastRestart.At = changedAt
 		}),
 	}},
-	"eviction": {"An Argo Rollout cannot evict its Pods, or would have no Pod available.", []example{
+	"eviction": {"An Argo Rollout cannot evict its Pods, or would have no Pod available. With `Recreate`, a Pod cannot stop.", []example{
 		blocks(v1alpha1.ReasonEvictionBlocked, withRollout(0)),
 		blocks(v1alpha1.ReasonDowntime, withRollout(1)),
 	}},

@@ -139,7 +139,8 @@ func (p *play) kubernetesIsBlocked() bool {
 			return pod.deleted
 		}
 		mustBeEvicted := w.isArgoRollout() && pod.predates(db)
-		return pod.deleted || pod.outdated() || mustBeEvicted
+		blocksRecreate := w.spec.recreate && pod.onLostNode() && pod.predates(db)
+		return pod.deleted || pod.outdated() || mustBeEvicted || blocksRecreate
 	}
 	lacksPods := len(w.live()) < int(w.desired()) || countReady(w.pods) == 0
 	unfinished := lacksPods || slices.ContainsFunc(w.pods, awaitsKubernetes)

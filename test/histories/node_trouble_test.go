@@ -73,15 +73,17 @@ func TestANodeDoesNotExcuseAPodThatHadFailedBeforeItDied(t *testing.T) {
 	}
 }
 
-func TestAHealthyRollingRestartReadsNoNode(t *testing.T) {
-	forEachKind(t, func(s *scenario) {
+func TestAHealthyRestartReadsNoNode(t *testing.T) {
+	restart := func(s *scenario) {
 		s.w.timing.startup = 40 * time.Second
 		s.withLeader().rotate("2")
 		s.expectOneRestartFixes()
 		if s.c.nodeReads > 0 {
 			s.Errorf("%d reads of nodes", s.c.nodeReads)
 		}
-	})
+	}
+	forEachKind(t, restart)
+	restart(recreating(t))
 }
 
 func TestNeitherAnEvictionNorTheDeletionOfItsNodeExcusesABrokenMember(t *testing.T) {
@@ -106,4 +108,58 @@ func TestWithoutPermissionOnNodesACompleteDaemonSetSucceeds(t *testing.T) {
 	s.c.advance(50 * time.Second)
 	s.w.loseNode(s.w.nodeFor(0))
 	s.expectOneRestartFixes()
+}
+
+func recreating(t *testing.T) *scenario {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.recreate = true })
+	return s
+}
+
+func TestRecreateKeepsItsPodsUntilADeadNodeIsGone(t *testing.T) {
+	for name, tc := range map[string]struct {
+		downFor               time.Duration
+		crashed, forbidsNodes bool
+	}{
+		"before the eviction":         {downFor: time.Second},
+		"with a Pod that had crashed": {downFor: time.Second, crashed: true},
+		"during the grace period":     {downFor: evictionDelay + time.Second},
+		"after the grace period":      {downFor: time.Hour},
+		"without permission on nodes": {downFor: time.Hour, forbidsNodes: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := recreating(t).withLeader()
+			s.c.forbidsNodes = tc.forbidsNodes
+			if tc.crashed {
+				s.w.makeFaulty(0)
+				s.c.advance(time.Hour)
+			}
+			dead := s.w.nodeFor(0)
+			s.w.loseNode(dead)
+			clear(s.w.faulty)
+			s.c.advance(tc.downFor)
+			s.rotate("2")
+			s.c.advance(time.Hour)
+			s.expectRestarts(0)
+			s.expectMessage(v1alpha1.ReasonEvictionBlocked)
+			s.expectMessage(dead.name)
+			s.w.replaceNode(dead)
+			s.expectOneRestartFixes()
+		})
+	}
+}
+
+func TestRecreateBesideADeadNodeGetsTheValueIfTheUserDeletesThePods(t *testing.T) {
+	s := recreating(t).withLeader()
+	s.w.loseNode(s.w.nodeFor(0))
+	s.c.advance(time.Hour)
+	s.rotate("2")
+	s.c.advance(time.Minute)
+	s.expectMessage("delete the other Pods")
+	for _, p := range s.w.live() {
+		p.evict()
+	}
+	s.c.advance(10 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+	s.expectRestarts(0)
 }

@@ -187,6 +187,7 @@ func (t *tracer) allWithJobs() []judge.Workload { return append(t.all(), t.c.job
 
 func (t *tracer) stateOf(w *workload) judge.Workload {
 	state := judge.Workload{Name: w.key.name, RolledOutAt: latest(w.completedAt, w.replacedAt), Paused: w.spec.paused, OnDelete: w.spec.onDelete}
+	state.Recreates = w.spec.recreate
 	state.WantsPods = w.spec.replicas > 0
 	if w.isDaemonSet() { // Only its controller says how many nodes need a Pod.
 		state.WantsPods = w.status.desired > 0
@@ -205,7 +206,7 @@ func (t *tracer) stateOf(w *workload) judge.Workload {
 		state.Pods = append(state.Pods, judge.Pod{
 			Name: p.name, ScheduledAt: p.scheduledAt, Outdated: p.outdated(), Held: p.ordinal < int(w.spec.partition), Reads: readsOf(p),
 			Identity: p.identity(), Ready: p.ready, Terminating: p.deleted, Broken: p.broken(), WasReady: !p.readyAt.IsZero(),
-			NodeDown: p.onLostNode(), UID: string(p.uid),
+			NodeDown: p.onLostNode(), NodeDownSince: p.node.lostAt, UID: string(p.uid),
 		})
 	}
 	return state

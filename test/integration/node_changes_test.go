@@ -10,6 +10,7 @@ import (
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -108,4 +109,31 @@ var _ = Describe("A DaemonSet whose Nodes change", func() {
 		expectSuccessNaming(ctx, agent, added[0])
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, follower)
 	}, NodeTimeout(pollTimeout))
+})
+
+var _ = Describe("A Deployment with Recreate and a Pod on a Node that is down", func() {
+	It("keeps its other Pods, and restarts when that Pod is gone", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", envFromSecret("db"))
+		web.Spec.Replicas = new(int32(1))
+		web.Spec.Strategy = appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}
+		web.Spec.Template.Spec.NodeSelector = map[string]string{nodeLabel: namespace}
+		dead := nodes(ctx, namespace, 1)[0]
+		adoptConsumers(ctx, asIs, source, web)
+		evicted := podsOf(ctx, web)
+		failNode(ctx, dead, evicted)
+		spare := addNode(ctx, namespace, 1, 10)
+		Expect(k8s.Delete(ctx, &evicted[0], client.GracePeriodSeconds(3600))).To(Succeed())
+		Eventually(podsOf).WithArguments(ctx, web).Should(
+			ContainElement(And(HaveField("Spec.NodeName", spare.Name), HaveField("Status.Phase", corev1.PodRunning))))
+
+		rewrite(ctx, source, "2")
+		Expect(blocked(ctx, v1alpha1.ReasonEvictionBlocked, web).Status.Gate.Message).To(ContainSubstring(dead.Name))
+		Expect(revisions(ctx, web)).To(Equal(1))
+
+		Expect(k8s.Delete(ctx, &evicted[0], client.GracePeriodSeconds(0))).To(Succeed())
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, web)
+		Expect(revisions(ctx, web)).To(Equal(2))
+	}, NodeTimeout(2*pollTimeout))
 })

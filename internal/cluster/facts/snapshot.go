@@ -87,12 +87,11 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 	return g.reused && step.Status.Gate == nil
 }
 
-// Remember keeps what later gatherings need of a step. The Pods of an incomplete rollout and of an Argo Rollout are not kept, because
-// the gate checks details of these Pods that do not change the version of the workload.
+// Remember keeps what later gatherings need of a step.
 func (g *Gathering) Remember(step request.Step) {
 	g.ReconcileCache.requestOpen = g.Request != nil && !step.Status.Phase.Terminal()
 	g.ReconcileCache.podList = nil
-	if step.Status.Gate != nil && g.Facts.Rollout.Complete && !g.Facts.Rollout.ProgressFromPods {
+	if step.Status.Gate != nil && !g.gateChecksPods() {
 		g.ReconcileCache.podList = &cachedPodList{
 			pods: g.Facts.Pods, nodes: g.Facts.Nodes, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes,
 		}
@@ -101,6 +100,13 @@ func (g *Gathering) Remember(step request.Step) {
 		g.ReconcileCache.checked = step.Checked
 		g.ReconcileCache.checkedScopes = step.CheckedScopes
 	}
+}
+
+// gateChecksPods reports whether the gate checks details of the Pods that do not change the version of the workload.
+func (g *Gathering) gateChecksPods() bool {
+	state := &g.Facts.Rollout
+	awaitsTermination := state.Recreates && g.Facts.RolloutAt(g.Now()).LacksReadyPods()
+	return !state.Complete || state.ProgressFromPods || awaitsTermination
 }
 
 // RecordRestart brings the facts up to date after KICK has written a stamp.

@@ -83,12 +83,8 @@ func nextRestartChanges(in *input) freshness.ChangeResults {
 
 func isFailing(pod freshness.PodResult) bool { return pod.Failing }
 
-const (
-	// GracePeriodMargin is how long KICK waits for a Pod after its grace period. The node of such a Pod is usually unreachable.
-	GracePeriodMargin = time.Minute
-	// terminatingRecheckDelay is the delay after the first list of terminating Pods. Most are gone by then, and need no watch.
-	terminatingRecheckDelay = time.Second
-)
+// terminatingRecheckDelay is the delay after the first list of terminating Pods. Most are gone by then, and need no watch.
+const terminatingRecheckDelay = time.Second
 
 // TerminatingPods describes the old Pods that are terminating. Users revoke credentials when a request ends, so the request waits for these
 // Pods.
@@ -144,11 +140,11 @@ func withRemainingPods(in *input, a Assessment, changes freshness.Changes, compl
 		names = append(names, pod.Name)
 	}
 	switch last := slices.MaxFunc(terminating, func(a, b *freshness.Pod) int { return a.GracePeriodEnd.Compare(b.GracePeriodEnd) }); {
-	case !in.now.Before(last.GracePeriodEnd.Add(GracePeriodMargin)):
+	case !in.now.Before(last.OverdueAt()):
 		a.Unverified.PastGracePeriod = names
 	case in.now.Sub(last.GracePeriodStart) > 2*terminatingRecheckDelay: // The timestamp of a deletion has whole seconds.
 		a.Terminating = TerminatingPods{Pods: names, Slowest: last.Name}
-		a.RecheckAt = last.GracePeriodEnd.Add(GracePeriodMargin)
+		a.RecheckAt = last.OverdueAt()
 	default:
 		a.Terminating = TerminatingPods{Pods: names}
 		a.RecheckAt = in.now.Add(terminatingRecheckDelay)

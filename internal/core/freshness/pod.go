@@ -75,6 +75,12 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 // Terminating reports whether the Pod is shutting down. A restart does nothing for it.
 func (p *Pod) Terminating() bool { return !p.GracePeriodEnd.IsZero() }
 
+// gracePeriodMargin is how long KICK waits for a Pod after its grace period.
+const gracePeriodMargin = time.Minute
+
+// OverdueAt is when a terminating Pod should be gone. If it is still there then, its node is usually unreachable.
+func (p *Pod) OverdueAt() time.Time { return p.GracePeriodEnd.Add(gracePeriodMargin) }
+
 // PodReason says why a Pod is, or is not, up to date with a change.
 type PodReason int
 

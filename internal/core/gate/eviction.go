@@ -3,18 +3,19 @@ package gate
 import (
 	"cmp"
 
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// checkEviction blocks an Argo Rollout if its controller would get stuck, or would leave no Pod serving. An override bypasses neither
-// case.
+// checkEviction blocks a workload whose controller would get stuck while it removes the old Pods, and an Argo Rollout that would have no
+// Pod serving. An override bypasses neither case.
 func checkEviction(input Input) *Block {
 	if !input.Stale {
 		return nil
 	}
 	block := &Block{RecheckAt: input.Now.Add(workloadRecheckInterval)}
-	blocked := input.Eviction.BlockedMessage()
+	blocked := cmp.Or(input.Eviction.BlockedMessage(), recreateBlockedMessage(input.PodBlockingRecreate))
 	downtime := input.Eviction.DowntimeMessage()
 	switch {
 	case blocked != "":
@@ -28,6 +29,15 @@ func checkEviction(input Input) *Block {
 		return nil
 	}
 	return block
+}
+
+func recreateBlockedMessage(pod *freshness.Pod) string {
+	if pod == nil {
+		return ""
+	}
+	return textutil.JoinParts("Kubernetes cannot stop Pod "+pod.Name+" on node "+pod.Node,
+		"with the Recreate strategy, a restart would leave the workload without Pods until that Pod is gone",
+		"repair or delete the node, or delete the other Pods yourself, so that their replacements read the new value")
 }
 
 func whyEvictionAllows(input Input) string {

@@ -66,6 +66,8 @@ type Input struct {
 	HasBudget bool
 	// Eviction describes what would happen if an Argo Rollout evicted its Pods, nil for other kinds.
 	Eviction *argo.Eviction
+	// PodBlockingRecreate is a Pod that cannot stop, and for which the Recreate strategy would wait. It is nil for none.
+	PodBlockingRecreate *freshness.Pod
 	// ArgoRelease is the release of an Argo Rollout that has to deliver the changes, nil for none.
 	ArgoRelease *argo.Release
 	// BudgetMessage says which PodDisruptionBudget allows no disruptions, empty for none.

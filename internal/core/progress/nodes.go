@@ -9,11 +9,11 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// NodesToRead names the nodes that Readiness needs. They are read with every list of the Pods, whatever the strategy and the situation. A
-// rollout whose Pods just start and stop needs none. The status is nil without a request.
+// NodesToRead names the nodes that Readiness and PodBlockingRecreate need. They are read with every list of the Pods, whatever the
+// situation. A rollout whose Pods just start and stop needs none. The status is nil without a request.
 func (r *Rollout) NodesToRead(status *v1alpha1.KickRequestStatus) (names []string) {
 	for i := range r.Pods {
-		if pod := &r.Pods[i]; r.mayHaveLostNode(pod) || r.mayHaveNewNode(pod, status) {
+		if pod := &r.Pods[i]; r.mayHaveLostNode(pod) || r.mayHaveNewNode(pod, status) || r.mayBlockRecreate(pod) {
 			names = append(names, nodeName(pod))
 		}
 	}

@@ -45,6 +45,7 @@ func (r restart) gateInput() gate.Input {
 		input.LastRestart.BackoffLevel = 0
 	}
 	input.Eviction = facts.Eviction
+	input.PodBlockingRecreate = facts.RolloutAt(r.now).PodBlockingRecreate()
 	input.Traits = r.facts.Rollout.Traits
 	input.HasBudget = len(facts.Budgets.Matching) > 0
 	input.ArgoRelease = r.argoRelease()

@@ -28,7 +28,8 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	desired := ptr.Deref(deployment.Spec.Replicas, 1)
 	state.Replicas = desired
 	state.MinReadySeconds = deployment.Spec.MinReadySeconds
-	state.Surges = deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
+	state.Recreates = deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType
+	state.Surges = !state.Recreates
 	state.MinAvailable = deploymentMinAvailable(&deployment.Spec.Strategy, desired)
 	if status.ObservedGeneration < deployment.Generation {
 		state.Message = "the Deployment controller has not observed the current spec yet"

@@ -38,6 +38,8 @@ type State struct {
 	// Replicas is how many Pods should run. Surges is true if old Pods keep serving until new Pods are ready.
 	Replicas int32
 	Surges   bool
+	// Recreates is true if a rollout deletes all old Pods, and creates no new Pod until the last one is gone.
+	Recreates bool
 	// Misscheduled counts the nodes that have a Pod of a DaemonSet and are not among its Replicas, such as those that are down.
 	Misscheduled int32
 	// MinAvailable is how many ready Pods a rollout keeps. The rollout deletes a ready Pod only while more than this number are ready.

@@ -20,6 +20,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 		Replicas: ptr.Deref(set.Spec.Replicas, 1), ParallelPods: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
 	}
 	state.FirstOrdinal = ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start
+	state.Recreates = set.Spec.UpdateStrategy.Type == appsv1.RecreateStatefulSetStrategyType
 	state.OrderedReady = waitsForUnreadyPods(set)
 	state.MinReadySeconds = set.Spec.MinReadySeconds
 	status := &set.Status

@@ -50,7 +50,7 @@ var reloadSidecarPattern = regexp.MustCompile(`(^|[^p])reload|k8s-sidecar`)
 func ReloadSidecarWarnings(w *workload.Workload, sources []explain.Source) (warnings []string) {
 	spec := w.PodSpec()
 	downtimeNote := ""
-	if w.Key.Kind == v1alpha1.Deployment && !w.RolloutState().Surges {
+	if w.RolloutState().Recreates {
 		downtimeNote = ", and with the Recreate strategy each restart causes downtime"
 	}
 	runsOnce := func(c corev1.Container) bool { return c.RestartPolicy == nil }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -93,7 +92,7 @@ func (i *inventory) restartWithoutKick(u *sourceUse, pods []Pod) Restart {
 	target := fmt.Sprintf("%s -n %s", o, o.namespace)
 	allTerminating := !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
 	overdue := slices.ContainsFunc(o.pods, func(pod freshness.Pod) bool {
-		return pod.Name == pods[0].Name && i.now.After(pod.GracePeriodEnd.Add(assess.GracePeriodMargin))
+		return pod.Name == pods[0].Name && i.now.After(pod.OverdueAt())
 	})
 	switch {
 	case allTerminating && overdue:

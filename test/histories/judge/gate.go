@@ -18,6 +18,9 @@ var rules = []struct {
 	{"new Pods would lack a source or a key", func(t *Trace, w Workload, during span) bool {
 		return !slices.ContainsFunc(w.Uses, func(use Use) bool { return !slices.ContainsFunc(t.contents(use.Source, during), use.allows) })
 	}},
+	{"it would have no Pods until a node returns", func(_ *Trace, w Workload, during span) bool {
+		return !w.Recreates || !slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.NodeDown && p.NodeDownSince.Before(during.from) })
+	}},
 	{"Flux or Helm forbids it", func(t *Trace, w Workload, during span) bool {
 		return !slices.ContainsFunc(t.Blocks, func(b Block) bool {
 			lasts := b.Until.IsZero() || b.Until.After(during.until)

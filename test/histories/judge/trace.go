@@ -135,6 +135,8 @@ type Workload struct {
 	Unsettled bool
 	// OnDelete is true if a restart replaces no Pod.
 	OnDelete bool
+	// Recreates is true if a restart deletes all Pods, and creates none until they are gone.
+	Recreates bool
 	// Failed is true if its request shows a failure.
 	Failed bool
 }
@@ -154,7 +156,8 @@ type Pod struct {
 	// Held is true below a partition, where no restart replaces a Pod.
 	Held bool
 	// NodeDown is true on an unreachable node, where Kubernetes can neither stop the Pod nor show its health.
-	NodeDown bool
+	NodeDown      bool
+	NodeDownSince time.Time
 	// Identity is what the Pod shares with its replacement. It is empty where all Pods are alike.
 	Identity string
 	// Broken is true if the Pod cannot stay ready with the content that it has read.
