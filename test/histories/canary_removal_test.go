@@ -71,3 +71,31 @@ func TestAFailedCanaryDoesNotWaitForItsOwnFollower(t *testing.T) {
 	s.expectRestarts(2)
 	s.expectCanaryFailed(s.w)
 }
+
+func TestRemovingTheLabelOfACanaryThatIsDownFreesItsFollower(t *testing.T) {
+	s, small := withCanary(t)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = small.spec.id.layout })
+	small.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+	small.store()
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+		p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Minute}
+		p.Restart.MaxQuiet = p.Restart.QuietPeriod
+	})
+	s.c.advance(time.Hour)
+	small.timing.stuck = true
+	s.changeKey("a")
+	s.c.write(cfg, map[string]string{"b": contentMark})
+	s.c.advance(2 * time.Second)
+	for _, p := range small.live() { // The canary gets the second change without a trial.
+		p.evict()
+	}
+	s.c.advance(time.Hour)
+	small.proceed()
+	s.c.advance(time.Hour)
+	s.expectMessage("it has the label")
+
+	small.labels = nil
+	small.store()
+	s.c.advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}
