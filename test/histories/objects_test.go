@@ -109,9 +109,12 @@ func (w *workload) statefulSet(meta metav1.ObjectMeta) *appsv1.StatefulSet {
 		s.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
 	}
 	s.Spec.UpdateStrategy.Type = appsv1.RollingUpdateStatefulSetStrategyType
-	if w.spec.onDelete {
+	switch {
+	case w.spec.onDelete:
 		s.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
-	} else {
+	case w.spec.recreate:
+		s.Spec.UpdateStrategy.Type = appsv1.RecreateStatefulSetStrategyType
+	default:
 		s.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateStatefulSetStrategy{Partition: &partition}
 	}
 	return s

@@ -134,6 +134,9 @@ func (g *Gathering) readOwners(ctx context.Context) error {
 // cached version, unless the decision also depends on GitOps objects: their caches may lag behind the cache of workloads.
 func (g *Gathering) readLive(ctx context.Context) error {
 	g.Facts.Live = true
+	if err := g.readNodes(ctx); err != nil { // A restart can depend on more nodes than a wait does.
+		return err
+	}
 	if g.workloadIsLive {
 		setWriters(&g.Facts, g.Workload)
 		return nil

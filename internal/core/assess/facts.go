@@ -110,7 +110,7 @@ type Facts struct {
 // RolloutAt returns the facts about the rollout, for the questions of package progress.
 func (f *Facts) RolloutAt(now time.Time) *progress.Rollout {
 	return &progress.Rollout{
-		State: f.Rollout, Snapshot: f.Snapshot, PodSummary: f.PodSummary, Diagnosed: f.Diagnosis.Checked,
+		State: f.Rollout, Snapshot: f.Snapshot, PodSummary: f.PodSummary, Diagnosed: f.Diagnosis.Checked, Live: f.Live,
 		WorkloadCreatedAt: f.CreatedAt, ProgressedAt: f.ProgressedAt, Deadline: f.Policy.RolloutDeadline(), Now: now,
 	}
 }

@@ -35,9 +35,13 @@ func recreateBlockedMessage(pod *freshness.Pod) string {
 	if pod == nil {
 		return ""
 	}
+	var workaround string
+	if pod.StableIdentity == "" { // A StatefulSet may replace no Pod while this one remains.
+		workaround = "meanwhile you can delete any other Pod of the Deployment, and its replacement reads the new value"
+	}
 	return textutil.JoinParts("Kubernetes cannot stop Pod "+pod.Name+" on node "+pod.Node,
 		"with the Recreate strategy, a restart would leave the workload without Pods until that Pod is gone",
-		"repair or delete the node, or delete the other Pods yourself, so that their replacements read the new value")
+		"check the Pod's events, and repair or delete the node if it is down", workaround)
 }
 
 func whyEvictionAllows(input Input) string {

@@ -18,8 +18,8 @@ func (r *Rollout) PodBlockingRecreate() *freshness.Pod {
 	return nil
 }
 
-// mayBlockRecreate reports whether the node of a Pod matters to the next rollout, although it could not excuse that Pod.
+// mayBlockRecreate reports whether the node of a Pod matters to the next rollout, even if it could not excuse that Pod.
 func (r *Rollout) mayBlockRecreate(pod *freshness.Pod) bool {
-	down := pod.Terminating() || pod.Crashing
-	return r.State.Recreates && down && pod.Node != "" && r.Revision.Has(pod.Origin)
+	down := pod.Terminating() || pod.NotReady
+	return r.Live && r.State.Recreates && down && pod.Node != ""
 }

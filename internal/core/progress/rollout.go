@@ -20,6 +20,8 @@ type Rollout struct {
 	PodSummary rollout.PodSummary
 	// Diagnosed is true once KICK has looked for the cause of a delay, in the events and in the nodes of all unready Pods.
 	Diagnosed bool
+	// Live is true for the last check before a restart.
+	Live bool
 	// WorkloadCreatedAt is when the workload was created.
 	WorkloadCreatedAt time.Time
 	// ProgressedAt is when the watch last showed better counts in the status. It is zero if unknown.

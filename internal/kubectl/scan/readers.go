@@ -32,7 +32,7 @@ func (c *checker) afterNextChange(u *sourceUse) Restart {
 	case o.effective.Suspended():
 		return Restart{Summary: "its policy is suspended", Remedy: "kubectl kick explain " + target}
 	case o.effective.DryRun():
-		return Restart{Summary: "its policy is in dry-run mode", Remedy: o.directRestart()}
+		return Restart{Summary: "its policy is in dry-run mode", Remedy: o.directRestart(c.now)}
 	case o.workload.RolloutState().Paused:
 		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
 	case o.workload.RolloutState().Partitioned:

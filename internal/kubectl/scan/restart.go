@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -14,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/review"
@@ -133,7 +135,7 @@ func (i *inventory) outsidePolicies(u *sourceUse) Restart {
 		}
 		return Restart{Unknown: true, Summary: summary, Remedy: "kubectl kick status " + target}
 	case !o.effective.Managed() || i.kickAbsent():
-		return o.leftToUser("KICK does not manage it", o.directRestart())
+		return o.leftToUser("KICK does not manage it", o.directRestart(i.now))
 	case o.effective.KindForbidden(u.reference.Kind) && o.effective.IncludesSourceKind(u.reference.Kind):
 		return o.leftToUser("KICK does not follow Secrets", i.howToReplace(o))
 	case u.history.metadata.Labels[policy.IgnoreLabel] == "true":
@@ -184,7 +186,7 @@ func (i *inventory) howToReplace(o *owner) string {
 	case o.templateUser != "", o.workload.RolloutState().OnDelete:
 		return o.deletionAdvice()
 	case o.workload.RolloutState().Partitioned, !o.effective.Managed(), o.effective.DryRun(), i.kickAbsent(), kickIsDown:
-		return o.directRestart()
+		return o.directRestart(i.now)
 	default:
 		return o.afterResuming(fmt.Sprintf("kubectl kick restart %s -n %s", o, o.namespace))
 	}
@@ -206,11 +208,11 @@ func (c *checker) restartByKick(u *sourceUse, started bool) Restart {
 	status := cmp.Or(o.status(), &v1alpha1.KickRequestStatus{})
 	switch reason := cmp.Or(status.Ready().Reason, string(v1alpha1.PhasePending)); {
 	case c.kick != nil && !c.kick.Ready():
-		return Restart{Summary: "KICK is not running", Remedy: runDoctor, alternative: ", or " + o.directRestart()}
+		return Restart{Summary: "KICK is not running", Remedy: runDoctor, alternative: ", or " + o.directRestart(c.now)}
 	case block.Wait == requeststatus.PolicySuspended && !started:
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
 	case block.Wait == requeststatus.DryRun && !started:
-		return o.leftToUser("its policy is in dry-run mode", o.directRestart())
+		return o.leftToUser("its policy is in dry-run mode", o.directRestart(c.now))
 	case decision.Delivery() == review.Undeliverable:
 		return Restart{Summary: "KICK's restart has failed", Remedy: explain}
 	case decision.Rollout().Paused:
@@ -234,7 +236,11 @@ func (c *checker) restartByKick(u *sourceUse, started bool) Restart {
 }
 
 // directRestart says how to replace the Pods of a workload without KICK.
-func (o *owner) directRestart() string {
+func (o *owner) directRestart(now time.Time) string {
+	next := progress.Rollout{State: o.workload.RolloutState(), Snapshot: freshness.Snapshot{Pods: o.pods}, Now: now}
+	if pod := next.PodBlockingRecreate(); pod != nil {
+		return "check the node of pod/" + pod.Name + " before you restart, because Recreate starts no Pod until that Pod is gone"
+	}
 	name := o.String()
 	if !workload.BuiltIn(o.workload.Key.Kind) {
 		name = o.Name
