@@ -92,16 +92,35 @@ func TestAlertsOverTime(t *testing.T) {
 func TestNoLeaderFiresDuringACrashLoop(t *testing.T) {
 	rule := alerts(t, monitored)["KickNoLeader"]
 	signals := alertSignals[rule.Alert].signals
-	crashLoop := course{"." + strings.Repeat("___X", courseMinutes), "X_"}
+	briefStandby := course{".." + strings.Repeat("___X", courseMinutes), "X_"}
+	briefLeaders := course{".." + strings.Repeat("_____.", courseMinutes), "X" + strings.Repeat("___.__", courseMinutes)}
+	rarelyScraped := course{strings.Repeat(".__", courseMinutes), "X"}
 	// The plain rule file is rendered for kick-system, wherever KICK runs.
 	for _, namespace := range []string{"kick-system", "elsewhere"} {
-		expectFiringFrom(t, 6, timeline(t, rule, crashLoop.series(namespace, signals)))
-		if got := timeline(t, rule, course{".", "X"}.series(namespace, signals)); strings.Contains(got, "F") {
-			t.Errorf("got %s for a leader in %s", got, namespace)
+		for _, crashLoop := range []course{briefStandby, briefLeaders} {
+			expectFiringFrom(t, 7, timeline(t, rule, crashLoop.series(namespace, signals)))
+		}
+		for _, healthy := range []course{{".", "X"}, {"....._", "XXXXXXX."}, rarelyScraped} {
+			expectSilence(t, timeline(t, rule, healthy.series(namespace, signals)))
 		}
 	}
-	neverScrapedAgain := course{"._", "X_"}
-	expectFiringFrom(t, 6, timeline(t, rule, neverScrapedAgain.series("kick-system", signals)))
+	neverScrapedAgain := course{".._", "X_"}
+	expectFiringFrom(t, 7, timeline(t, rule, neverScrapedAgain.series("kick-system", signals)))
+}
+
+func TestSeparateMomentsOfTroubleDoNotAddUp(t *testing.T) {
+	rules := alerts(t, monitored)
+	moments := course{strings.Repeat("X..", courseMinutes), "."}
+	for _, name := range []string{"KickRequestStalled", "KickPolicyNotInForce", "KickNotificationsNotDelivered", "KickMemoryNearLimit"} {
+		t.Run(name, func(t *testing.T) {
+			expectSilence(t, timeline(t, rules[name], moments.series("kick-system", alertSignals[name].signals)))
+		})
+	}
+}
+
+func expectSilence(t *testing.T, got string) {
+	t.Helper()
+	expectFiringFrom(t, courseMinutes, got)
 }
 
 func expectFiringFrom(t *testing.T, minute int, got string) {

@@ -3,7 +3,7 @@ groups:
 - name: kick
   rules:
   - alert: KickNoLeader
-    expr: (max by (namespace) (max_over_time(kick_leader[30m])) unless on (namespace) kick_leader == 1) or label_replace(absent_over_time(kick_leader[30m]), "namespace", "kick-system", "namespace", "")
+    expr: (max by (namespace) (max_over_time(kick_leader[30m])) unless on (namespace) (kick_leader == 1 and last_over_time(kick_leader[3m] offset 1m) == 1)) or label_replace(absent_over_time(kick_leader[30m]), "namespace", "kick-system", "namespace", "")
     for: 5m
     labels:
       severity: critical
@@ -72,7 +72,7 @@ groups:
       description: New Pods did not become ready, or the restart was rolled back or removed. kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrestartfailed
   - alert: KickRequestStalled
-    expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_requests_stalled[3m])) > 0
+    expr: max by (namespace, workload_namespace) (last_over_time(kick_namespace_requests_stalled[3m])) > 0
     for: 15m
     labels:
       severity: warning
@@ -90,7 +90,7 @@ groups:
       description: kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workload, the reason and when the next window opens.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrequestwaitstoolong
   - alert: KickPolicyNotInForce
-    expr: max by (namespace) (max_over_time(kick_policies{ready="False"}[3m])) > 0
+    expr: max by (namespace) (last_over_time(kick_policies{ready="False"}[3m])) > 0
     for: 10m
     labels:
       severity: warning
@@ -99,7 +99,7 @@ groups:
       description: kubectl get kickpolicies,clusterkickpolicies -A shows the policies and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickpolicynotinforce
   - alert: KickNotificationsNotDelivered
-    expr: max by (namespace) (max_over_time(kick_notifications_pending[3m])) > 0
+    expr: max by (namespace) (last_over_time(kick_notifications_pending[3m])) > 0
     for: 30m
     labels:
       severity: warning

@@ -2,6 +2,8 @@
 docs/operations.md has a runbook for each alert. Every replica reports the same gauges, so the rules do not sum them.
 The rules group by KICK's namespace, because a cluster may have two releases.
 A failed scrape ends a series at once, which would reset "for", so the rules read gauges over three minutes. Keep "for" longer than the range.
+A count under "for" takes the last value, because the maximum would join separate moments. An age restarts under a new leader, so it takes the maximum.
+A replica counts as the leader after a minute, because a replica in a crash loop can lead for a moment.
 Both halves of KickNoLeader have the same labels, because a change of labels resets "for" too. The rule selects no namespace, so that
 files/alerts.yaml works wherever KICK is installed.
 */}}
@@ -9,7 +11,7 @@ files/alerts.yaml works wherever KICK is installed.
 {{- $runbook := "https://github.com/kick-dev/kick/blob/main/docs/operations.md#" -}}
 {{- $team := "{{ $labels.workload_namespace }}" -}}
 - alert: KickNoLeader
-  expr: (max by (namespace) (max_over_time(kick_leader[30m])) unless on (namespace) kick_leader == 1) or label_replace(absent_over_time(kick_leader[30m]), "namespace", {{ include "kick.namespace" . | quote }}, "namespace", "")
+  expr: (max by (namespace) (max_over_time(kick_leader[30m])) unless on (namespace) (kick_leader == 1 and last_over_time(kick_leader[3m] offset 1m) == 1)) or label_replace(absent_over_time(kick_leader[30m]), "namespace", {{ include "kick.namespace" . | quote }}, "namespace", "")
   for: 5m
   labels:
     severity: critical
@@ -81,7 +83,7 @@ files/alerts.yaml works wherever KICK is installed.
     description: New Pods did not become ready, or the restart was rolled back or removed. kubectl get kickrequests -n {{ $team }} shows the workloads.
     runbook_url: {{ $runbook }}kickrestartfailed
 - alert: KickRequestStalled
-  expr: max by (namespace, workload_namespace) (max_over_time(kick_namespace_requests_stalled[3m])) > 0
+  expr: max by (namespace, workload_namespace) (last_over_time(kick_namespace_requests_stalled[3m])) > 0
   for: 15m
   labels:
     severity: warning
@@ -101,7 +103,7 @@ files/alerts.yaml works wherever KICK is installed.
     description: kubectl get kickrequests -n {{ $team }} shows the workload, the reason and when the next window opens.
     runbook_url: {{ $runbook }}kickrequestwaitstoolong
 - alert: KickPolicyNotInForce
-  expr: max by (namespace) (max_over_time(kick_policies{ready="False"}[3m])) > 0
+  expr: max by (namespace) (last_over_time(kick_policies{ready="False"}[3m])) > 0
   for: 10m
   labels:
     severity: warning
@@ -110,7 +112,7 @@ files/alerts.yaml works wherever KICK is installed.
     description: kubectl get kickpolicies,clusterkickpolicies -A shows the policies and the reasons.
     runbook_url: {{ $runbook }}kickpolicynotinforce
 - alert: KickNotificationsNotDelivered
-  expr: max by (namespace) (max_over_time(kick_notifications_pending[3m])) > 0
+  expr: max by (namespace) (last_over_time(kick_notifications_pending[3m])) > 0
   for: 30m
   labels:
     severity: warning
