@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -74,9 +75,9 @@ func (r *release) nameImage() (err error) {
 	return wrapError("the name of the image", err)
 }
 
-// renameInChart points the packaged chart at the image and the home of this release: its values, schema, links and runbooks.
-// The new archive has no times, so a second build gives the same digest.
-func (r *release) renameInChart() error {
+// repackChart points the packaged chart at the image and the home of this release: its values, schema, links and runbooks.
+// The new archive has the license, and no times, so a second build gives the same digest.
+func (r *release) repackChart() error {
 	files, err := unpackFile(r.path(r.chartArchive))
 	if err != nil {
 		return err
@@ -86,6 +87,11 @@ func (r *release) renameInChart() error {
 		r.imageInSources, cmp.Or(r.addresses.image, r.imageInSources),
 		"](../../", "]("+r.addresses.home()+"/blob/"+r.version+"/", // The README's links to the manual.
 	)
+	license, err := os.ReadFile(licenseFile)
+	if err != nil {
+		return err
+	}
+	files[chartLicenseFile] = entry{content: license}
 	var entries []entry
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		entries = append(entries, entry{file, readable, []byte(names.Replace(string(files[file].content)))})

@@ -88,7 +88,7 @@ func (r *release) packageChart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.renameInChart()
+	return r.repackChart()
 }
 
 // The manifest is rendered for this release.

@@ -91,6 +91,7 @@ func (r *release) imageOf(ctx context.Context, b binary) (v1.Image, error) {
 	files, err := pack(append([]entry{
 		{"etc/", executable, nil}, {"etc/ssl/", executable, nil}, {"etc/ssl/certs/", executable, nil},
 		{caBundleFile, readable, caBundle()}, {managerCommand, executable, program}, {licensesFolder, executable, nil},
+		{licensesFolder + caNoticeFile, readable, []byte(caNotice)},
 	}, legal...)...)
 	if err != nil {
 		return nil, err

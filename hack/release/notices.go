@@ -19,6 +19,17 @@ const (
 	noticesFile = "THIRD_PARTY_NOTICES"
 )
 
+// chartLicenseFile is the license in the archive of the chart, which has no code of others.
+const chartLicenseFile = "kick/" + licenseFile
+
+// The image has the certificates as data, so no linked module brings their terms.
+const (
+	caNoticeFile = "CA_CERTIFICATES"
+	caNotice     = "/" + caBundleFile + ` is derived from certdata.txt of Mozilla's NSS (https://hg.mozilla.org/projects/nss),
+through golang.org/x/crypto/x509roots/fallback. That file is under the Mozilla Public License 2.0: https://mozilla.org/MPL/2.0/
+`
+)
+
 // legalFile matches the names under which modules keep their terms, and no Go file.
 var legalFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|copyright|notice|patents)([-_]\w+)?(\.(md|txt|mit|bsd|libyaml))?$`)
 

@@ -10,8 +10,12 @@ import (
 
 func TestTheImageAndTheArchivesHaveAllLicenses(t *testing.T) {
 	r := sample(t, here.String())
+	image := must(unpack(mutate.Extract(must(tarball.ImageFromPath(r.path(r.imageArchive(here)), &r.image)))))
+	if notice := string(image[licensesFolder+caNoticeFile].content); !strings.Contains(notice, "Mozilla Public License") {
+		t.Errorf("the notice of the certificates is %q", notice)
+	}
 	for folder, files := range map[string]map[string]entry{
-		licensesFolder: must(unpack(mutate.Extract(must(tarball.ImageFromPath(r.path(r.imageArchive(here)), &r.image))))),
+		licensesFolder: image,
 		"":             must(unpackFile(r.path(r.pluginArchive(binary{pluginCommand, here.platform})))),
 	} {
 		for text, file := range map[string]string{
@@ -25,4 +29,11 @@ func TestTheImageAndTheArchivesHaveAllLicenses(t *testing.T) {
 	write(t, "part/LICENSE.md", "")
 	write(t, "part/NOTICE", "")
 	wantError(t, r.packPlugins(t.Context()), "no license file")
+}
+
+func TestThePackagedChartHasTheLicense(t *testing.T) {
+	r := forked(t, "")
+	if got := string(must(unpackFile(r.path(r.chartArchive)))[chartLicenseFile].content); got != "our terms" {
+		t.Errorf("the license is %q", got)
+	}
 }

@@ -80,7 +80,7 @@ func forked(t *testing.T, image string) *release {
 		entries[i].name = "kick/" + entries[i].name
 	}
 	for _, err := range []error{
-		packFile(r.path(r.chartArchive), entries...), r.renameInChart(), r.assembleImages(t.Context()), r.writeKrewManifest(t.Context()),
+		packFile(r.path(r.chartArchive), entries...), r.repackChart(), r.assembleImages(t.Context()), r.writeKrewManifest(t.Context()),
 	} {
 		if err != nil {
 			t.Fatal(err)
