@@ -1,7 +1,6 @@
 package histories
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -53,7 +52,7 @@ func TestRecreateBesideADeadNodeGetsTheValueIfTheUserDeletesThePods(t *testing.T
 	s.c.advance(time.Hour)
 	s.rotate("2")
 	s.c.advance(time.Minute)
-	s.expectMessage("delete any other Pod")
+	s.expectMessage(v1alpha1.ReasonEvictionBlocked)
 	for _, p := range s.w.live() {
 		p.evict()
 	}
@@ -75,7 +74,7 @@ func TestRecreateWaitsForTheDeadNodeOfAStartingPod(t *testing.T) {
 	s.expectMessage(v1alpha1.ReasonEvictionBlocked)
 }
 
-func TestAStatefulSetWithRecreateIsNotAdvisedToDeleteItsPods(t *testing.T) {
+func TestAStatefulSetWithRecreateWaitsForADeadNode(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
 	s.w.updateSpec(func(spec *workloadSpec) { spec.recreate = true })
 	s.withLeader().w.loseNode(s.w.nodeFor(0))
@@ -83,9 +82,7 @@ func TestAStatefulSetWithRecreateIsNotAdvisedToDeleteItsPods(t *testing.T) {
 	s.rotate("2")
 	s.c.advance(time.Hour)
 	s.expectMessage(v1alpha1.ReasonEvictionBlocked)
-	if got := s.c.describeRequest(s.w); strings.Contains(got, "delete any other Pod") {
-		t.Errorf("the request is %s", got)
-	}
+	s.expectRestarts(0)
 }
 
 func TestThePluginAdvisesNoRestartThatADeadNodeWouldStop(t *testing.T) {

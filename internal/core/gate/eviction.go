@@ -35,13 +35,9 @@ func recreateBlockedMessage(pod *freshness.Pod) string {
 	if pod == nil {
 		return ""
 	}
-	var workaround string
-	if pod.StableIdentity == "" { // A StatefulSet may replace no Pod while this one remains.
-		workaround = "meanwhile you can delete any other Pod of the Deployment, and its replacement reads the new value"
-	}
 	return textutil.JoinParts("Kubernetes cannot stop Pod "+pod.Name+" on node "+pod.Node,
 		"with the Recreate strategy, a restart would leave the workload without Pods until that Pod is gone",
-		"check the Pod's events, and repair or delete the node if it is down", workaround)
+		"check the Pod's events, and repair or delete the node if it is down")
 }
 
 func whyEvictionAllows(input Input) string {
