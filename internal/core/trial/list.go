@@ -111,14 +111,15 @@ func MarkHistory(status *v1alpha1.KickRequestStatus, own canary.Trials) {
 func Migrate(stored canary.Trials, requests []*v1alpha1.KickRequest) canary.Trials {
 	all := slices.Clone(stored)
 	for _, r := range requests {
-		all = append(all, fromHistory(r).Where(func(trial v1alpha1.Trial) bool {
+		own := stored.By(canary.ID{Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name})
+		all = append(all, fromHistory(r, own).Where(func(trial v1alpha1.Trial) bool {
 			return len(stored.Of(canary.SourceOf(trial)).Since(trial.Change.ChangedAt.Time)) == 0
 		})...)
 	}
 	return pruned(all)
 }
 
-func fromHistory(r *v1alpha1.KickRequest) (trials canary.Trials) {
+func fromHistory(r *v1alpha1.KickRequest, own canary.Trials) (trials canary.Trials) {
 	records := r.Status.History
 	last := cmp.Or(r.Status.CurrentRollout, &v1alpha1.Rollout{})
 	if last.Draft != nil && requeststatus.Restarting(&r.Status) {
@@ -141,7 +142,7 @@ func fromHistory(r *v1alpha1.KickRequest) (trials canary.Trials) {
 			continue
 		}
 		if i == 0 && last.Before != nil {
-			trial.DownBefore = len(last.Before.Unready) > len(last.Before.Starting)
+			trial.DownBefore = downBefore(own, len(last.Before.Unready) > len(last.Before.Starting))
 		}
 		if i == 0 && record.SourcesOmitted > 0 {
 			record.Sources = last.Covers

@@ -123,10 +123,15 @@ func (d Decision) withNewTrials(trials canary.Trials) canary.Trials {
 
 // wasDownBefore reports whether the workload lacks Pods for a reason that is older than its last change, and is none that it has tried.
 func (d Decision) wasDownBefore() bool {
-	if open := d.Facts.Trials.Unresolved(); len(open) > 0 {
+	return downBefore(d.Facts.Trials, !d.Facts.Rollout.Available || d.rollout().OlderPodDown(d.Facts.Changes.Latest()))
+}
+
+// downBefore prefers the unresolved trials of a workload to its Pods, because those Pods have read the changes that it has tried.
+func downBefore(own canary.Trials, podsAreDown bool) bool {
+	if open := own.Unresolved(); len(open) > 0 {
 		return len(open.Suspect()) == 0
 	}
-	return !d.Facts.Rollout.Available || d.rollout().OlderPodDown(d.Facts.Changes.Latest())
+	return podsAreDown
 }
 
 // withScope adds the policies under which other namespaces rely on a trial. The labels that decide this go with the namespace.

@@ -172,3 +172,15 @@ func TestATrialFromARequestKnowsWhetherItsCanaryWasDownBefore(t *testing.T) {
 		}
 	}
 }
+
+func TestATrialFromARequestAgreesWithTheUnresolvedTrialsOfItsCanary(t *testing.T) {
+	for wasDown, starting := range map[bool][]string{true: {""}, false: nil} {
+		r := &v1alpha1.KickRequest{Status: soaked().Status}
+		r.Status.CurrentRollout.Draft = &v1alpha1.RestartRecord{Sources: r.Status.CurrentRollout.Covers}
+		r.Status.CurrentRollout.Before = &v1alpha1.Health{Replicas: 1, Unready: []string{""}, Starting: starting}
+		got := trial.Migrate(canary.Trials{{Result: v1alpha1.TrialFailed, DownBefore: wasDown}}, []*v1alpha1.KickRequest{r})
+		if len(got) != 2 || got[0].DownBefore != got[1].DownBefore {
+			t.Errorf("got %q", summary(got))
+		}
+	}
+}
