@@ -109,3 +109,56 @@ func TestWithoutPermissionOnNodesACompleteDaemonSetSucceeds(t *testing.T) {
 	s.w.loseNode(s.w.nodeFor(0))
 	s.expectOneRestartFixes()
 }
+
+func TestWithoutPermissionOnNodesADeadNodeStopsNeitherACanaryNorOnDelete(t *testing.T) {
+	s, canary := withOneBrokenPod(t, v1alpha1.DaemonSet, noDefect)
+	s.c.forbidsNodes = true
+	s.forbidAlarms()
+	s.c.advance(10 * time.Second)
+	canary.loseNode(canary.nodeFor(0))
+	s.c.advance(time.Minute)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+
+	forOnDelete(t, "2", func(s *scenario) {
+		s.c.forbidsNodes = true
+		s.forbidAlarms()
+		s.replacePod(time.Minute)
+		dead := s.w.nodeFor(0)
+		s.w.loseNode(dead)
+		s.replaceOutdated()
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+		s.expectMessage(dead.name)
+	})
+}
+
+func TestAPodWithoutANodeFailsOnlyOneRestart(t *testing.T) {
+	rotateTwice := func(s *scenario, lastReplaced int) {
+		s.withLeader().w.nodeFor(lastReplaced).full = true
+		s.rotate("2")
+		s.c.advance(time.Hour)
+		s.expectPhase(v1alpha1.PhaseFailed)
+		s.uncounted = 1
+		s.rotate("3")
+		s.expectOneRestartFixes()
+		s.expectMessage("already down before the restart")
+	}
+	rotateTwice(recreating(t), 2)
+	rolling := newScenario(t, v1alpha1.Deployment, 1)
+	rolling.w.scaleTo(4)
+	rotateTwice(rolling, 3)
+}
+
+func TestTheReplacementOfAnOldPodOnADeadNodeIsNotAddedByScaling(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1).withLeader()
+	last := s.w.nodeFor(2)
+	full := s.w.addNode(2, s.c.now)
+	full.full = true
+	s.rotate("2")
+	s.c.advance(time.Minute)
+	s.w.timing.controller = time.Minute
+	s.w.loseNode(last)
+	s.c.advance(3 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseExecuting)
+	s.w.makeRoom(full)
+	s.expectOneRestartFixes()
+}

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -23,6 +24,8 @@ func TestRecreateKeepsItsPodsUntilADeadNodeIsGone(t *testing.T) {
 		"during the grace period":     {downFor: evictionDelay + time.Second},
 		"after the grace period":      {downFor: time.Hour},
 		"without permission on nodes": {downFor: time.Hour, forbidsNodes: true},
+		"… before the eviction":       {downFor: time.Second, forbidsNodes: true},
+		"… during the grace period":   {downFor: evictionDelay + time.Second, forbidsNodes: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := recreating(t).withLeader()
@@ -90,8 +93,10 @@ func TestThePluginAdvisesNoRestartThatADeadNodeWouldStop(t *testing.T) {
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true })
 	s.c.write(db, map[string]string{passwordKey: contentMark + "-1"})
 	s.w.loseNode(s.w.nodeFor(0))
-	s.c.advance(time.Hour)
 	g := s.scanBeforeRotation()
 	g.storeValue("2")
 	s.expectNoRevocation(g, "Recreate starts no Pod")
+	if strings.Contains(g.output.String(), "rollout restart") {
+		t.Errorf("the wait advises a restart: %s", &g.output)
+	}
 }

@@ -59,6 +59,24 @@ var _ = Describe("A restart whose Pods are refused", func() {
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, surging)
 		expectRestarts(ctx, 1, surging)
 	}, NodeTimeout(pollTimeout*2))
+
+	It("does not fail the next restart for the same missing Pod", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", envFromSecret("db"))
+		web.Spec.Replicas = new(int32(3))
+		web.Spec.Strategy = appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.RolloutDeadline = lasts(12 * time.Second) }, source, web)
+		quotaOf(ctx, namespace, "pods", 2)
+		rewrite(ctx, source, "2")
+		waitForPhase(ctx, v1alpha1.PhaseFailed, web)
+		Eventually(func() int32 { refresh(ctx, web); return web.Status.ReadyReplicas }).WithContext(ctx).Should(BeEquivalentTo(2))
+
+		rewrite(ctx, source, "3")
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, web)
+		Expect(requestMessage(ctx, web)).To(ContainSubstring("already down before the restart"))
+		Expect(revisions(ctx, web)).To(Equal(3))
+	}, NodeTimeout(pollTimeout*2))
 })
 
 var _ = Describe("A restart whose ReplicaSet is refused", func() {

@@ -136,4 +136,27 @@ var _ = Describe("A Deployment with Recreate and a Pod on a Node that is down", 
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, web)
 		Expect(revisions(ctx, web)).To(Equal(2))
 	}, NodeTimeout(2*pollTimeout))
+
+	It("waits with watchNamespaces too, because that Pod shows it", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		dead := nodes(ctx, namespace, 1)[0]
+		web := deployment(namespace, "web", envFromSecret("db"))
+		web.Spec.Strategy = appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType}
+		web.Spec.Template.Spec.NodeName = dead.Name
+		adoptConsumers(ctx, asIs, source, web)
+		DeferCleanup(func(ctx SpecContext) {
+			configureKick(ctx, "", "--set-json=watchNamespaces=[]")
+		}, NodeTimeout(2*pollTimeout))
+		configureKick(ctx, "watchNamespaces={"+namespace+"}")
+		failNode(ctx, dead, podsOf(ctx, web))
+		Eventually(complete).WithArguments(ctx, web).Should(BeFalse())
+
+		rewrite(ctx, source, "2")
+		Expect(blocked(ctx, v1alpha1.ReasonEvictionBlocked, web).Status.Gate.Message).To(ContainSubstring(dead.Name))
+		explain := append([]string{"explain", "deployment/web", "-n", namespace}, bindUserRole(ctx, namespace, "edith", "edit")...)
+		kubectl(ctx, "create", "rolebinding", "kick-view", "-n", namespace, "--role", "kick-view", "--user", "edith")
+		Expect(pluginOutput(ctx, explain...)).To(ContainSubstring("Kubernetes cannot stop Pod"))
+		Expect(revisions(ctx, web)).To(Equal(1))
+	}, NodeTimeout(2*pollTimeout))
 })

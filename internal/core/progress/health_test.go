@@ -2,6 +2,7 @@ package progress
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -45,5 +46,35 @@ func TestASecondRestartKeepsOnlyThePodsThatHaveStayedDown(t *testing.T) {
 	want := &v1alpha1.Health{Replicas: 4, Unready: []string{"web-1", "web-3"}, Starting: []string{"web-3"}}
 	if diff := cmp.Diff(want, replaced(v1alpha1.StatefulSet, "RCCN").HealthSince(&v1alpha1.Rollout{Before: first})); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestASecondRestartDoesNotBlameAPodThatNeverStarts(t *testing.T) {
+	const deployment, statefulSet = v1alpha1.Deployment, v1alpha1.StatefulSet
+	for name, tc := range map[string]struct {
+		kind v1alpha1.WorkloadKind
+		pods string
+		edit func(*Rollout)
+		want []string
+	}{
+		"it has no node":              {statefulSet, "RCN", nil, []string{"web-2"}},
+		"it is pulling its image":     {statefulSet, "RRP", nil, nil},
+		"its node cannot pull":        {statefulSet, "RRP", func(r *Rollout) { r.Pods[2].CannotStart = true }, []string{"web-2"}},
+		"its volume does not attach":  {statefulSet, "RRP", func(r *Rollout) { r.Pods[2].CreatedAt = ago(time.Hour) }, []string{"web-2"}},
+		"it has run":                  {statefulSet, "RRU", func(r *Rollout) { r.Pods[2].CreatedAt = ago(time.Hour) }, nil},
+		"a quota refuses it":          {deployment, "RC-", nil, []string{""}},
+		"the restart has just begun":  {deployment, "RR-", func(r *Rollout) { r.Now = ago(time.Hour) }, nil},
+		"its predecessor is stopping": {statefulSet, "RRR", func(r *Rollout) { r.Pods[2].GracePeriodEnd = noon }, nil},
+		"it comes after a broken one": {statefulSet, "RC-", func(r *Rollout) { r.State.OrderedReady = true }, nil},
+	} {
+		r := replaced(tc.kind, tc.pods)
+		if tc.edit != nil {
+			tc.edit(r)
+		}
+		first := &v1alpha1.Rollout{Before: &v1alpha1.Health{Replicas: 3}}
+		first.StartedAt.Time = ago(time.Hour)
+		if diff := cmp.Diff(&v1alpha1.Health{Replicas: 3, Unready: tc.want, Starting: tc.want}, r.HealthSince(first)); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
 	}
 }

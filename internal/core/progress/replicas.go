@@ -27,7 +27,8 @@ func (p replica) ready() bool { return !p.NotReady && !p.Terminating() }
 // if a workload is scaled during its rollout, the newest Pod still replaces an old one. So such a Pod also needs a sign of its own.
 func (r *Readiness) listReplicas() {
 	restart := r.restart
-	isSurplus := func() bool { return restart.Before != nil && len(r.replicas) >= int(restart.Before.Replicas) }
+	var surged int // A Deployment's old Pod on a lost node stands beside its replacement, so the two are one replica.
+	isSurplus := func() bool { return restart.Before != nil && len(r.replicas)-surged >= int(restart.Before.Replicas) }
 	pods := r.addedLast()
 	var lostNodes int32
 	for _, pod := range pods {
@@ -37,6 +38,9 @@ func (r *Readiness) listReplicas() {
 		next := replica{Pod: pod, added: scaledUp || r.hasNewNode(pod), lostNode: r.hasLostNode(pod)}
 		if next.lostNode {
 			lostNodes++
+		}
+		if next.lostNode && r.rollout.State.Surges && !r.rollout.isNew(pod) {
+			surged++
 		}
 		r.replicas = append(r.replicas, next)
 	}

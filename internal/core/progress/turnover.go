@@ -52,7 +52,7 @@ func (r *Readiness) replacedAllAWhileAgo() bool {
 func (r *Readiness) mostReadyAndNoneFaulty() bool {
 	var ready, starting int
 	for _, pod := range r.replicas {
-		mayCrashAgain := pod.Restarted && r.rollout.Now.Before(pod.StableSince.Add(max(minStartupTime, pod.ReadyAfter)))
+		mayCrashAgain := pod.Restarted && r.rollout.Now.Before(pod.StableSince.Add(max(freshness.CrashFreeTime, pod.ReadyAfter)))
 		switch {
 		case pod.lostNode, pod.Name == "":
 		case mayCrashAgain, r.rollout.isDown(pod.Pod):

@@ -60,6 +60,16 @@ func (u UnreadyPods) Without(reason Reason) UnreadyPods {
 	return u.where(func(pod UnreadyPod) bool { return pod.Reason != reason })
 }
 
+// ToDelete names the Pods that lack one of the changes, and that a deletion would replace.
+func (u UnreadyPods) ToDelete(changes freshness.ChangeResults) (names []string) {
+	for _, pod := range u.Without(NodeNotReady) {
+		if !pod.Terminating() && isStale(pod.Pod, changes) {
+			names = append(names, pod.Name)
+		}
+	}
+	return names
+}
+
 // NotReadyNodes returns the sorted nodes of the Pods with the reason NodeNotReady.
 func (u UnreadyPods) NotReadyNodes() (nodes []string) {
 	for _, pod := range u {

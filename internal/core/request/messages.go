@@ -104,10 +104,10 @@ func removalCause(facts *assess.Facts, stamp string) string {
 // rolloutMessage describes the progress of a rollout and what is known to block it.
 func rolloutMessage(facts *assess.Facts) string {
 	parts := []string{facts.Rollout.Message}
-	if facts.Nodes.Forbidden != "" {
-		parts = append(parts, "the Pods' nodes were not checked: "+facts.Nodes.Forbidden)
-	} else if nodes := facts.Nodes.NotReady(); len(nodes) > 0 {
+	if nodes := facts.NotReadyNodes(); len(nodes) > 0 {
 		parts = append(parts, "nodes that are not ready: "+textutil.JoinShort(nodes))
+	} else if facts.Nodes.Forbidden != "" {
+		parts = append(parts, "the Pods' nodes were not checked: "+facts.Nodes.Forbidden)
 	}
 	if facts.Diagnosis.Text != "" {
 		parts = append(parts, facts.Diagnosis.Text)

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Nodes holds the nodes that KICK has read. Any other node counts as ready, and as old as the cluster, so it excuses no Pod.
+// Nodes holds the nodes that KICK has read. Any other node counts as old as the cluster, and as ready unless its Pod shows otherwise.
 type Nodes struct {
 	ByName map[string]Node
 	// Forbidden says why KICK may not read nodes. It is empty if KICK may, or has needed none.
