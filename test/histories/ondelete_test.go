@@ -150,6 +150,22 @@ func TestOnDeleteAdvisesWaitingForTheLastNewPod(t *testing.T) {
 	})
 }
 
+func TestOnDeleteAdvisesDeletingAPodThatACorrectionWouldFix(t *testing.T) {
+	forOnDelete(t, "2"+string(staysNotReady), func(s *scenario) {
+		s.replacePod(time.Minute)
+		unready := s.w.live()[2]
+		s.rotate("3")
+		s.c.advance(time.Minute)
+		s.expectMessage("old and not ready: " + unready.name)
+		if advice := s.advice(); !strings.HasPrefix(advice, "delete "+unready.name+" now") {
+			s.Errorf("explain advises %q", advice)
+		}
+		unready.evict()
+		s.replaceOutdated()
+		s.expectPhase(v1alpha1.PhaseSucceeded)
+	})
+}
+
 func TestOnDeleteWaitsForItsNewPodsIfAnOldOneHasTheValueAlready(t *testing.T) {
 	forOnDelete(t, "2", func(s *scenario) {
 		s.replaceOutdated()

@@ -16,9 +16,12 @@ func (d decision) awaitReplacement() Step {
 	switch awaited := textutil.JoinShort(d.Replacement.AwaitedPods.Descriptions()); {
 	case d.Replacement.MayDeletePods():
 		message = "KICK has set the restartedAt annotation, but the update strategy is OnDelete: delete the old Pods to finish the restart"
+	case len(d.Replacement.UnreadyOldPods) > 0:
+		message = textutil.JoinParts("the update strategy is OnDelete, and old Pods remain",
+			"keep the ready Pods, and first delete those that are old and not ready: "+textutil.JoinShort(d.Replacement.UnreadyOldPods))
 	case d.Replacement.OldPodsRemain:
 		message = textutil.JoinParts("the update strategy is OnDelete, and old Pods remain",
-			"keep the ready Pods until these are ready too: "+awaited, "an old Pod that is not ready can be deleted now")
+			"keep the ready Pods until these are ready too: "+awaited)
 	case awaited != "":
 		message = "the old Pods are gone, and the restart finishes when these are ready: " + awaited
 	default:
