@@ -168,6 +168,7 @@ func (w writer) Patch(ctx context.Context, object client.Object, patch client.Pa
 		stamped, _ := workloads.Of(patched)
 		target := c.workloads[keyOf(stamped.Key)]
 		c.trace.patched(w.m, target)
+		target.stampedAt = c.now
 		target.writeSpec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
 		copyInto(object, c.objects[addressOf(object)])
 		if rest := withoutStamp(patched); !bytes.Equal(rest, withoutStamp(current)) {

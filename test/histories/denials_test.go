@@ -30,6 +30,12 @@ func TestADeniedPatchDoesNotCostARolloutItsPlace(t *testing.T) {
 			s.c.advance(2 * time.Minute)
 			s.w.deleteRequest()
 		},
+		"the leader changes after that": func(s *scenario, _ *manager) {
+			denyFor(s, time.Hour, func() { s.rotate("2") })
+			s.c.advance(2 * time.Minute)
+			s.w.deleteRequest()
+			s.replaceLeader()
+		},
 		"the answer to the patch is lost, and the request is deleted": func(s *scenario, _ *manager) {
 			s.c.losesRestartAnswers = true
 			s.c.trace.onPatch = func(w *workload) { s.c.after(0, w.deleteRequest) }

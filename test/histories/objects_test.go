@@ -26,6 +26,8 @@ func (w *workload) selector() *metav1.LabelSelector {
 	return &metav1.LabelSelector{MatchLabels: w.podLabels()}
 }
 
+var stampFields = metav1.NewFieldsV1(`{"f:spec":{"f:template":{"f:metadata":{"f:annotations":{"f:` + v1alpha1.RestartedAtAnnotation + `":{}}}}}}`)
+
 // object is the workload as the API server returns it.
 func (w *workload) object() client.Object {
 	meta := metav1.ObjectMeta{
@@ -43,6 +45,11 @@ func (w *workload) object() client.Object {
 		meta.ManagedFields = append(meta.ManagedFields, metav1.ManagedFieldsEntry{
 			Manager: w.scaledBy, Operation: metav1.ManagedFieldsOperationUpdate, Time: new(inSeconds(w.scaledAt)),
 			FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{}}}`),
+		})
+	}
+	if !w.stampedAt.IsZero() && !w.isArgoRollout() && !w.c.chart.owns(w) { // Beside a server-side apply, KICK gives the field up.
+		meta.ManagedFields = append(meta.ManagedFields, metav1.ManagedFieldsEntry{
+			Manager: v1alpha1.FieldManager, Operation: metav1.ManagedFieldsOperationUpdate, Time: new(inSeconds(w.stampedAt)), FieldsV1: stampFields,
 		})
 	}
 	switch w.key.kind {

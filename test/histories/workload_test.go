@@ -57,6 +57,8 @@ type workload struct {
 	// scaledBy is the field manager that last wrote the replicas together with the template, at scaledAt. It is empty for none.
 	scaledBy string
 	scaledAt time.Time
+	// stampedAt is when KICK wrote the stamp, zero if the template has no stamp or somebody else has written it since.
+	stampedAt time.Time
 	// controllerDown is true while the workload's controller does nothing.
 	controllerDown bool
 
@@ -173,7 +175,11 @@ func (w *workload) adoptPods(previous *workload) {
 // updateSpec changes the spec as a user or a tool does.
 func (w *workload) updateSpec(change func(*workloadSpec)) {
 	before := w.spec
-	w.writeSpec(change)
+	w.writeSpec(func(spec *workloadSpec) {
+		if change(spec); spec.id.stamp != before.id.stamp {
+			w.stampedAt = time.Time{}
+		}
+	})
 	w.c.trace.specChanged(w, before)
 }
 

@@ -18,7 +18,7 @@ import (
 
 // PlaceFacts reads what place.Of needs to know of a workload.
 func (r *Resolver) PlaceFacts(ctx context.Context, w *workload.Workload, ownRollout bool) (place.Facts, error) {
-	known := place.Facts{Stamp: w.Stamp(), Rollout: w.RolloutState(), OwnRollout: ownRollout}
+	known := place.Facts{Stamp: w.Stamp(), StampedAt: w.StampedAt(), Rollout: w.RolloutState(), OwnRollout: ownRollout}
 	if !ownRollout || known.Rollout.Complete {
 		return known, nil
 	}

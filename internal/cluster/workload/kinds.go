@@ -89,6 +89,7 @@ func Of(object client.Object) (*Workload, bool) {
 		return nil, false
 	}
 	w.stampOwnedByOther = stampOwnedByOther(object, w.stamp)
+	w.stampedAt = stampedAt(object).Unix()
 	w.appliedByHelm = helm.LastApply(object).Unix()
 	return w, true
 }

@@ -38,6 +38,18 @@ func stampOwnedByOther(object metav1.Object, stamp string) bool {
 	return inManifest || slices.ContainsFunc(object.GetManagedFields(), another)
 }
 
+func stampedAt(object metav1.Object) time.Time {
+	for _, entry := range object.GetManagedFields() {
+		if entry.Manager == v1alpha1.FieldManager && entry.Time != nil && ownsField(entry, stampField) {
+			return entry.Time.Time
+		}
+	}
+	return time.Time{}
+}
+
+// StampedAt returns when the API server accepted KICK's last write, zero unless KICK owns the stamp.
+func (w *Workload) StampedAt() time.Time { return time.Unix(w.stampedAt, 0) }
+
 // HasOwnStamp reports whether the template has a stamp that KICK wrote, and that no other writer owns or has in a manifest.
 func (w *Workload) HasOwnStamp() bool {
 	_, hasOwnFormat := StampTime(w.Stamp())

@@ -47,6 +47,8 @@ type Workload struct {
 	observedGeneration int64
 	// appliedByHelm is the result of helm.LastApply, in seconds since 1970.
 	appliedByHelm int64
+	// stampedAt is the result of StampedAt, in Unix seconds.
+	stampedAt int64
 	// stamp is the value of the kind's restart field.
 	stamp string
 	// updateRevision names the current revision of a StatefulSet.

@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Facts is what is known of a workload besides its request.
@@ -20,6 +21,8 @@ type Facts struct {
 	OwnRollout bool
 	// PatchedAt is when this leader sent its patch, zero if it has not. After denials that is long after the time in the stamp.
 	PatchedAt time.Time
+	// StampedAt is what managedFields tell a new leader about that time, zero for nothing.
+	StampedAt time.Time
 	// Deadline is the rolloutDeadline of the policies, zero if none manages the workload.
 	Deadline time.Duration
 	// Decided is true if the status is the result of a decision on these facts. A stored status may lag behind a patch.
@@ -64,7 +67,7 @@ func Of(status *v1alpha1.KickRequestStatus, facts Facts, now time.Time) Hold {
 	retried := requeststatus.StageOf(status) == requeststatus.RestartDenied && !facts.PatchedAt.IsZero()
 
 	state := facts.Rollout
-	restartedAt := cmp.Or(facts.PatchedAt, requeststatus.StampTime(facts.Stamp))
+	restartedAt := cmp.Or(facts.PatchedAt, timeutil.Latest(requeststatus.StampTime(facts.Stamp), facts.StampedAt))
 	stands := state.Complete || state.Paused || state.OnDelete
 	runs := facts.OwnRollout && !stands && now.Sub(restartedAt).Abs() < facts.Deadline
 

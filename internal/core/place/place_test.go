@@ -49,6 +49,7 @@ func TestWhoHoldsAPlace(t *testing.T) {
 		"a denial during a rollout": {denied(later), nil, unrecorded},
 		"a deleted request":         {deleted, nil, unrecorded},
 		"… with a late patch":       {deleted, edits{patched}, Hold{Reason: Unrecorded, Until: now.Add(time.Hour)}},
+		"… by an earlier leader":    {deleted, edits{func(f *Facts) { f.StampedAt = now }}, Hold{Reason: Unrecorded, Until: now.Add(time.Hour)}},
 		"… once complete":           {deleted, edits{complete}, Hold{}},
 		"… once paused":             {deleted, edits{func(f *Facts) { f.Rollout.Paused = true }}, Hold{}},
 		"… with OnDelete":           {deleted, edits{func(f *Facts) { f.Rollout.OnDelete = true }}, Hold{}},
