@@ -57,9 +57,11 @@ const (
 	goodValue      valueQuality = "good"
 	breaksEveryPod valueQuality = "breaks-all"
 	breaksOnePod   valueQuality = "breaks-one"
+	// exitsLater lets a program without a probe exit after some seconds, so that its Pods are ready between the crashes.
+	exitsLater valueQuality = "exits"
 )
 
-var defects = map[valueQuality]defect{goodValue: noDefect, breaksEveryPod: crashes, breaksOnePod: inOnePod + crashes}
+var defects = map[valueQuality]defect{goodValue: noDefect, breaksEveryPod: crashes, breaksOnePod: inOnePod + crashes, exitsLater: exits}
 
 type disturbance string
 
@@ -100,7 +102,7 @@ func combinations() []combination {
 	cells = vary(cells, func(c *combination, s strategy) { c.strategy = s }, strategies...)
 	cells = vary(cells, func(c *combination, n int32) { c.pods = n }, 1, 4)
 	cells = vary(cells, func(c *combination, d delivery) { c.delivery = d }, byKICK, byKICKAsCanary, byDeploy, byDeletion, byUnmanagedDeploy)
-	cells = vary(cells, func(c *combination, v valueQuality) { c.value = v }, goodValue, breaksEveryPod, breaksOnePod)
+	cells = vary(cells, func(c *combination, v valueQuality) { c.value = v }, goodValue, breaksEveryPod, breaksOnePod, exitsLater)
 	cells = vary(cells, func(c *combination, d disturbance) { c.disturbance = d }, disturbances...)
 	cells = vary(cells, func(c *combination, m moment) { c.moment = m }, beforehand, early, late)
 	return slices.DeleteFunc(cells, func(c combination) bool { return !c.makesSense() })

@@ -45,7 +45,9 @@ func (p *play) disturb() {
 	case nodesKeepChanging:
 		p.keepReplacingNode(ordinal, 97*time.Second)
 	case nodesNeverSettle:
-		p.keepReplacingNode(ordinal, 11300*time.Millisecond)
+		// The node goes just before its Pod is ready. The fraction of a second keeps that out of step with KICK's timers, which could
+		// otherwise always look in the instant without a Pod.
+		p.keepReplacingNode(ordinal, podStartup-700*time.Millisecond)
 	case scalingUp:
 		w.scaleTo(p.pods + 2)
 	case scalingDown:

@@ -17,6 +17,8 @@ const (
 	playTime = 40 * time.Minute
 	// latestMoment is when a disturbance comes if the rollout does not get as far as its moment.
 	latestMoment = 4 * time.Minute
+	// podStartup is how long a Pod with a probe needs to become ready.
+	podStartup = 12 * time.Second
 	// userInterval is how often the user looks at the workload.
 	userInterval = 20 * time.Second
 )
@@ -40,7 +42,10 @@ func newPlay(t *testing.T, cell combination) *play {
 	p.c.write(db, map[string]string{passwordKey: contentMark + "-1"})
 	p.c.advance(time.Minute)
 	slow := fastTiming
-	slow.startup = 12 * time.Second
+	slow.startup = podStartup
+	if cell.value == exitsLater {
+		slow = withoutProbe()
+	}
 	spec := workloadSpec{replicas: cell.pods, onDelete: cell.strategy.onDelete, recreate: cell.strategy.recreate}
 	p.w = p.c.create(workloadKey{cell.strategy.kind, "web"}, spec, slow)
 	p.w.parallel = !cell.strategy.ordered

@@ -34,6 +34,10 @@ func TestCombinations(t *testing.T) {
 				p.expectBadValueToBeStopped()
 			case breaksOnePod:
 				p.expectNoSuccessWithBrokenPod()
+			case exitsLater:
+				p.expectNoRevocationBetweenCrashes(p.guide)
+				p.c.advance(soakTime)
+				p.expectCorrectionToArrive()
 			}
 		})
 	}
@@ -83,12 +87,26 @@ func (p *play) expectGoodValueToArrive() {
 	}
 	p.check(falseAlarm == "", "a false alarm: "+falseAlarm)
 	p.check(finished, "the rotation does not finish")
-	p.check(p.restartsOf(p.w) <= 1+p.manualRestarts, "an extra restart")
+	p.check(p.restartsOf(p.w) <= p.neededRestarts()+p.manualRestarts, "an extra restart")
 }
 
-// expectBadValueToBeStopped: a value with which no Pod becomes ready gets no exit code of 0 and passes no canary, until it is corrected.
+// neededRestarts is zero if a deploy brings the value to all Pods. With OnDelete it replaces none, and the release of an Argo Rollout can
+// leave older Pods.
+func (p *play) neededRestarts() int {
+	if p.delivery == byDeploy && !p.strategy.onDelete && !p.w.isArgoRollout() {
+		return 0
+	}
+	return 1
+}
+
+// expectBadValueToBeStopped: a value with which no Pod becomes ready gets no exit code of 0, until it is corrected.
 func (p *play) expectBadValueToBeStopped() {
 	p.check(!p.guide.mayRevokeWithin(playTime), "the pipeline exits with 0")
+	p.expectCorrectionToArrive()
+}
+
+// expectCorrectionToArrive: the bad value has passed no canary, and a good one finishes the rotation.
+func (p *play) expectCorrectionToArrive() {
 	if p.follower != nil && p.restartsOf(p.w) > 0 {
 		p.check(p.restartsOf(p.follower) == 0, "the value passes the canary")
 	}

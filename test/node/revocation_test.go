@@ -64,4 +64,22 @@ var _ = Describe("A password", func() {
 		Expect(s.kick("wait", "secret/"+sourceName, "--strict", "--timeout", "3m")).To(ContainSubstring("has an old value (4 Pods checked)"))
 		Expect(usersOfOldPassword()).To(BeEmpty())
 	})
+
+	It("cannot be revoked between two crashes of a program without a probe", func(ctx SpecContext) {
+		s := newScenario(ctx)
+		s.closeWindow() // No restart by KICK blocks the wait.
+		source := secret("old")
+		web := s.deployment(secretKeyRef)
+		s.deploy(source, web)
+		s.awaitRunning("old", web)
+		s.rewrite(source, truth.Rejected)
+		Expect(k8s.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(s.namespace))).To(Succeed())
+		restarted := HaveField("Status.ContainerStatuses", ConsistOf(HaveField("RestartCount", Not(BeZero()))))
+		s.eventually(func(g Gomega) { g.Expect(s.pods(g, web)).To(ConsistOf(restarted)) })
+
+		wait := node.ClientCommand(ctx, releasedPlugin(), "wait", "secret/"+sourceName, "--strict", "-n", s.namespace, "--timeout", "10m")
+		_, stderr, err := pluginwait.Interrupt(wait, "ready for less than a minute after a container restart")
+		Expect(err).NotTo(HaveOccurred())
+		Expect(stderr).To(ContainSubstring("deployment/web has no available Pod"))
+	})
 })

@@ -58,6 +58,8 @@ type Decision struct {
 	Result   Result
 	Findings Findings
 	Pods     PodCounts
+	// PartlyCrashing are the readers of the new value that crash in some Pods, and are available in others. The user has to hear of them.
+	PartlyCrashing []Unhealthy
 	// Memory belongs to the next call of Decide.
 	Memory Memory
 }

@@ -123,7 +123,7 @@ func misspelt(l *look)    { l.Misspelt = []string{"a typo"} }
 func tooLarge(l *look)    { l.source.Values.TooLarge = []string{"dump.gz"} }
 func switching(l *look)   { l.source.Switching = []string{"deployment/api"} }
 func unfinished(l *look) {
-	l.source.Rollouts = []Rollout{{Owner: "deployment/web", Crashing: []string{"web-1"}}}
+	l.source.Rollouts = []Rollout{{Owner: "deployment/web", Crashes: Crashes{Crashing: []string{"web-1"}}}}
 }
 
 // row has one edit for each snapshot of a wait, and the last decision.

@@ -31,16 +31,18 @@ type Scan struct {
 	Places int
 	// Pods are all Pods that a search has listed, whatever sources they use.
 	Pods []ListedPod
-	// Unavailable are the workloads that have no available Pod, whatever sources they use.
-	Unavailable []Unavailable
+	// Unhealthy are all such workloads, whatever sources they use.
+	Unhealthy []Unhealthy
 }
 
 // ListedPod is a Pod that has not finished.
 type ListedPod struct {
-	UID                   types.UID
-	Namespace, Owner      string
-	StableIdentity        string
-	Terminating, Crashing bool
+	UID              types.UID
+	Namespace, Owner string
+	StableIdentity   string
+	Terminating      bool
+	// Crashing is also true between two crashes.
+	Crashing bool
 	// ReadsOldValue is true if the Pod is scheduled, and reads a place that has the old value now.
 	ReadsOldValue bool
 }

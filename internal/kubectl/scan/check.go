@@ -37,7 +37,7 @@ func (i *inventory) check() *Report {
 		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll, replacements: map[types.NamespacedName]string{},
 	}
 	report.Notes = i.allNotes()
-	report.unavailable = i.unavailableWorkloads()
+	report.unhealthy = i.unhealthyWorkloads()
 	c.requested = map[string]freshness.Changes{}
 	for _, request := range i.requests {
 		c.requested[request.Namespace] = c.requested[request.Namespace].Merge(facts.ChangesIn(&request.Status))
@@ -158,7 +158,7 @@ func (c *checker) checkOwner(o *owner) {
 			consumer.Target = c.targetOf(&u, consumer.Pods)
 			consumer.Restart = c.restartOf(&u, &consumer)
 		} else if u.named || u.history.byValue {
-			u.history.noteRollout(o, &reviewed, consumer.Crashing())
+			u.history.noteRollout(o, &reviewed, c.now)
 		}
 		h := u.history
 		h.Consumers = append(h.Consumers, consumer)
@@ -178,7 +178,7 @@ func (c *checker) checkWithoutPods() {
 			continue
 		}
 		if c.metadata(source.Key{Namespace: o.namespace, Source: name}) != nil {
-			c.history(o.namespace, name).noteRollout(o, new(c.review(o)), nil)
+			c.history(o.namespace, name).noteRollout(o, new(c.review(o)), c.now)
 		}
 		if c.query.WithoutPods {
 			add(o.namespace, o.String(), "no running Pod uses it; a new Pod will read the current value")

@@ -47,12 +47,12 @@ func (r *Report) HasManualReaders() bool { return len(r.manualReaders) > 0 }
 
 // unavailableReaders describes the readers of the old value that have no available Pod.
 func (r *Report) unavailableReaders() (lines []string) {
-	for _, w := range r.unavailable {
+	for _, w := range r.unhealthy {
 		reads := func(place Place) bool {
 			named := place.Object == w.Owner || slices.Contains(place.Consumers, w.Owner)
 			return named && place.Namespace == w.Namespace
 		}
-		if slices.ContainsFunc(r.OldValue, reads) {
+		if w.Unavailable && slices.ContainsFunc(r.OldValue, reads) {
 			lines = append(lines, fmt.Sprintf("%s in %s: fix it, or %s", w.Owner, w.Namespace, HowToGoOnWithout(w.Owner)))
 		}
 	}

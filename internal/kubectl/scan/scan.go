@@ -95,8 +95,8 @@ type Report struct {
 	searched bool
 	// manualReaders describes the readers of the old value that KICK will not restart.
 	manualReaders []string
-	// unavailable are the workloads that have no available Pod, whatever they read.
-	unavailable []revocation.Unavailable
+	// unhealthy are all such workloads, whatever they read.
+	unhealthy []revocation.Unhealthy
 	// listedPods are the Pods of a search, and replacements the results of HowToReplace.
 	listedPods   []revocation.ListedPod
 	replacements map[types.NamespacedName]string
@@ -221,7 +221,7 @@ func (r *Report) add(part *Report, namespace string) {
 	r.OldValue = append(r.OldValue, part.OldValue...)
 	r.NotUnpacked = append(r.NotUnpacked, part.NotUnpacked...)
 	r.manualReaders = append(r.manualReaders, part.manualReaders...)
-	r.unavailable = append(r.unavailable, part.unavailable...)
+	r.unhealthy = append(r.unhealthy, part.unhealthy...)
 	r.listedPods = append(r.listedPods, part.listedPods...)
 	maps.Copy(r.replacements, part.replacements)
 	r.Warnings = append(r.Warnings, part.Warnings...)

@@ -18,7 +18,7 @@ func (r *Report) ForRevocation() revocation.Scan {
 	}
 	facts := revocation.Scan{
 		Complete: len(r.ForbiddenReads) == 0, StartedAt: r.startedAt, EndedBy: r.endedBy, Misspelt: r.Warnings,
-		UnusedCopiesUnseen: r.UnusedCopiesUnseen, Places: len(r.OldValue), Pods: r.listedPods, Unavailable: r.unavailable,
+		UnusedCopiesUnseen: r.UnusedCopiesUnseen, Places: len(r.OldValue), Pods: r.listedPods, Unhealthy: r.unhealthy,
 	}
 	for _, s := range r.Sources {
 		for _, c := range s.Consumers {

@@ -9,10 +9,10 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
-	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -33,18 +33,18 @@ type checkResult struct {
 	// mountsCSI is true if KICK follows a volume of the Secrets Store CSI driver. sinceMessage says how --changed-since is met.
 	mountsCSI          bool
 	sinceMessage, line string
-	// step is a short form of the line of an unfinished wait, empty for none. crashing names the Pods that crash meanwhile.
-	step     string
-	crashing []string
+	// step is a short form of the line of an unfinished wait, empty for none.
+	step    string
+	crashes revocation.Crashes
 }
 
 // progress is what an unfinished wait prints.
 func (r checkResult) progress() string {
-	return cmp.Or(r.step, r.line) + scan.CrashingSuffix(r.crashing)
+	return cmp.Or(r.step, r.line) + crashesSuffix(r.crashes)
 }
 
 // state describes an unfinished wait in full, for a timeout.
-func (r checkResult) state() string { return r.line + scan.CrashingSuffix(r.crashing) }
+func (r checkResult) state() string { return r.line + crashesSuffix(r.crashes) }
 
 func deliveredResult(input explain.Input, reviewed review.Review, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{
@@ -75,6 +75,9 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 	}
 	for _, warning := range r.warnings {
 		s.PrintLine("%s: warning: %s", name, warning)
+	}
+	if r.crashes.Any() {
+		s.PrintLine("%s", crashWarning(name, r.crashes))
 	}
 	if len(r.assumed) > 0 {
 		s.PrintLine("%s: %s", name, r.trustedAdoptionMessage())

@@ -101,7 +101,8 @@ func TestAFinishedWaitHasASecondLineOnlyForARemark(t *testing.T) {
 }
 
 func TestATimeoutHasTheWholeMessageOfAShortenedStep(t *testing.T) {
-	result := checkResult{line: "the whole message", step: "restarting", crashing: []string{"web-1"}}
+	result := checkResult{line: "the whole message", step: "restarting"}
+	result.crashes.Crashing = []string{"web-1"}
 	if result.progress() != "restarting; Pod web-1 is crashing" || result.state() != "the whole message; Pod web-1 is crashing" {
 		t.Errorf("the progress is %q, and the state %q", result.progress(), result.state())
 	}

@@ -1,0 +1,37 @@
+package wait
+
+import (
+	"github.com/kick-dev/kick/internal/core/revocation"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+)
+
+// crashesSuffix continues a sentence with the Pods that have crashed. It is empty if there are none.
+func crashesSuffix(crashes revocation.Crashes) string {
+	suffix := scan.CrashingSuffix(crashes.Crashing)
+	if len(crashes.Restarted) > 0 {
+		suffix += "; ready for less than a minute after a container restart, and may be crashing: " + textutil.JoinShort(crashes.Restarted)
+	}
+	return suffix
+}
+
+// crashWarning is for a wait that succeeds beside such Pods.
+func crashWarning(workload string, crashes revocation.Crashes) string {
+	return workload + ": warning: not every Pod is healthy" + crashesSuffix(crashes)
+}
+
+func (r *round) crashWarnings() (lines []string) {
+	for _, workload := range r.PartlyCrashing {
+		lines = append(lines, crashWarning(workload.Owner+" in namespace "+workload.Namespace, workload.Crashes))
+	}
+	return distinct(lines)
+}
+
+// unavailableAdvice suspects the new value first. Going on without the workload ends the wait, and the pipeline then revokes the old value.
+func unavailableAdvice(f revocation.Finding) string {
+	wayOut := "if it stays down for another reason, " + scan.HowToGoOnWithout(f.Owner)
+	if f.Crashes.Any() {
+		return "read the logs, and correct the value if it is the cause; only " + wayOut
+	}
+	return wayOut
+}
