@@ -91,4 +91,13 @@ var _ = Describe("The rotation guide", func() {
 			Expect(reader.Type(ctx, wait)).To(Succeed())
 		}, NodeTimeout(pollTimeout*2))
 	}
+
+	It("does not take the new password for the old one in a retry that has only the state file", func(ctx SpecContext) {
+		reader := newReader(ctx)
+		Expect(reader.DoQuickstart(ctx)).To(Succeed())
+		beforeWait := strings.Join(commands[:len(commands)-1], "\n")
+		Expect(reader.Type(ctx, beforeWait+"\nrm old.txt")).To(Succeed())
+		Expect(reader.Type(ctx, beforeWait)).To(MatchError(ContainSubstring("--old-value-file")))
+		Expect(reader.Type(ctx, "test ! -e old.txt")).To(Succeed())
+	}, NodeTimeout(pollTimeout*2))
 })
