@@ -47,8 +47,10 @@ func (r *rotation) run(timeout time.Duration, do command) wait.Result {
 		result = outcome.Result
 		return nil
 	}
+	r.checks = nil
 	intervene := sync.OnceFunc(func() { r.intervene(r.awaitedSources()) })
 	options.Sleep = func(context.Context, time.Duration) bool {
+		r.checks = append(r.checks, r.c.now)
 		waited := r.c.now.Sub(options.StartedAt)
 		if waited > timeout {
 			result = wait.Interrupted

@@ -68,6 +68,9 @@ func (r *rotation) try(a attempt) wait.Result {
 	result := r.runCommands(a.timeout)
 	noted.Rotation = r.asked()
 	noted.Until = r.c.now
+	if result == wait.Interrupted {
+		noted.Checks = r.checks
+	}
 	noted.Stored = !r.storedAt.IsZero()
 	noted.Succeeded = result == wait.Verified
 	if kickRuns && !a.stillEncoded && a.timeout > t.Lag {

@@ -56,6 +56,8 @@ type rotation struct {
 	oldValueFile, stateFile string
 	// storedAt is the time of the first write of the new value, and lastEventAt that of the last thing that is planned.
 	storedAt, lastEventAt time.Time
+	// checks are the times at which the last command has gone on waiting.
+	checks []time.Time
 }
 
 // revoke rotates the password and runs a strict wait.

@@ -171,7 +171,7 @@ func (t *tracer) readinessChanged(p *pod) {
 		delete(t.serving, p)
 	}
 	if p.ready {
-		t.serving[p] = &judge.Serving{Workload: p.w.key.name, Identity: p.identity(), From: t.c.now, Reads: readsOf(p)}
+		t.serving[p] = &judge.Serving{Workload: p.w.key.name, Identity: p.identity(), From: t.c.now, Reads: readsOf(p), AfterCrash: p.showsCrash()}
 		t.Serving = append(t.Serving, t.serving[p])
 	}
 }
@@ -206,7 +206,7 @@ func (t *tracer) stateOf(w *workload) judge.Workload {
 		state.Pods = append(state.Pods, judge.Pod{
 			Name: p.name, ScheduledAt: p.scheduledAt, Outdated: p.outdated(), Held: p.ordinal < int(w.spec.partition), Reads: readsOf(p),
 			Identity: p.identity(), Ready: p.ready, Terminating: p.deleted, Broken: p.broken(), WasReady: !p.readyAt.IsZero(),
-			NodeDown: p.onLostNode(), NodeDownSince: p.node.lostAt, UID: string(p.uid),
+			NodeDown: p.onLostNode(), NodeDownSince: p.node.lostAt, UID: string(p.uid), Crashed: p.showsCrash(),
 		})
 	}
 	return state

@@ -31,7 +31,8 @@ func (t *Trace) soundPods() (broken []string) {
 			recovered := pod.WasReady && !done.OfTrial
 			isNew := span{restart.At, done.At.Add(-t.Lag)}.has(pod.ScheduledAt) || t.isFirstReplacement(pod, restart, done.At)
 			isBroken := pod.Broken || t.provesBroken(pod, done)
-			if places[pod.Identity]--; places[pod.Identity] < 0 || !isNew || pod.Held || !isBroken || recovered || pod.NodeDown {
+			hiddenByNode := pod.NodeDown && !pod.Crashed
+			if places[pod.Identity]--; places[pod.Identity] < 0 || !isNew || pod.Held || !isBroken || recovered || hiddenByNode {
 				continue
 			}
 			if down[pod.Identity]--; down[pod.Identity] < 0 {

@@ -9,16 +9,20 @@ import (
 // checkDuration is how far the last check of a wait can lie before its exit.
 const checkDuration = time.Second
 
-// liveReaders: when a strict wait exits with 0, each workload that reads the new value and wants Pods has a ready one.
+// crashFreeTime is how long a Pod that has crashed has to be ready again: a minute, by timestamps with whole seconds.
+const crashFreeTime = time.Minute - time.Second
+
+// liveReaders: when a strict wait exits with 0, each workload that reads the new value and wants Pods has a live one. A Pod is live while
+// it is ready, except for crashFreeTime after a crash.
 func (t *Trace) liveReaders() (broken []string) {
 	check := func(w Workload, at time.Time) {
-		if w.WantsPods && !t.hadReadyPod(w.Name, span{at.Add(-checkDuration), at}) {
-			broken = append(broken, fmt.Sprintf("Live readers: a wait exits with 0 at %s, and %s has no ready Pod", clock(at), w.Name))
+		if w.WantsPods && !t.hadLivePod(w.Name, at, at.Add(-checkDuration)) {
+			broken = append(broken, fmt.Sprintf("Live readers: a wait exits with 0 at %s, and %s has no live Pod", clock(at), w.Name))
 		}
 	}
 	for _, r := range t.Revocations {
 		for _, w := range r.All {
-			if slices.ContainsFunc(w.Uses, func(use Use) bool { return t.readsRotatedKey(r.Rotation, use) }) {
+			if t.readsNewValue(r.Rotation, w) {
 				check(w, r.At)
 			}
 		}
@@ -29,6 +33,10 @@ func (t *Trace) liveReaders() (broken []string) {
 	return broken
 }
 
+func (t *Trace) readsNewValue(r Rotation, w Workload) bool {
+	return slices.ContainsFunc(w.Uses, func(use Use) bool { return t.readsRotatedKey(r, use) })
+}
+
 // readsRotatedKey reports whether a use covers the key of a copy, or a key in which the search before the change has seen the old value.
 func (t *Trace) readsRotatedKey(r Rotation, use Use) bool {
 	ofCopy := slices.Contains(r.Copies, use.Source) && use.covers(r.Key)
@@ -36,9 +44,14 @@ func (t *Trace) readsRotatedKey(r Rotation, use Use) bool {
 	return ofCopy || hadOld
 }
 
-func (t *Trace) hadReadyPod(workload string, during span) bool {
+// hadLivePod reports whether some Pod has become live by one time, and has not stopped being so by another.
+func (t *Trace) hadLivePod(workload string, liveBy, stillAt time.Time) bool {
 	return slices.ContainsFunc(t.Serving, func(s *Serving) bool {
-		lasts := s.Until.IsZero() || s.Until.After(during.from)
-		return s.Workload == workload && !s.From.After(during.until) && lasts
+		from := s.From
+		if s.AfterCrash {
+			from = from.Add(crashFreeTime)
+		}
+		lasts := s.Until.IsZero() || s.Until.After(stillAt)
+		return s.Workload == workload && !from.After(liveBy) && lasts
 	})
 }
