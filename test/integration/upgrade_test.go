@@ -169,5 +169,6 @@ var _ = Describe("An upgrade from an earlier commit", Serial, longSpec, func() {
 		Entry("from b716cea", "b716cea", NodeTimeout(pollTimeout*10)),
 		Entry("from 415cde6b", "415cde6b", NodeTimeout(pollTimeout*10)),
 		Entry("from 1b2fb128", "1b2fb128", NodeTimeout(pollTimeout*10)),
+		Entry("from e1494f8e", "e1494f8e", NodeTimeout(pollTimeout*10)),
 	)
 })
