@@ -105,6 +105,41 @@ var _ = Describe("The trial of a change", func() {
 		expectRestarts(ctx, 1, b)
 	}, NodeTimeout(pollTimeout*2))
 
+	It("is skipped for a canary that never starts, with the usual permissions", func(ctx SpecContext) {
+		all := tenants(ctx, "unstarted", 3, 0)
+		first := all[0]
+		follower := all[1]
+		adoptTenants(ctx, clusterPolicy("unstarted", sharingBundle), all)
+		kubectl(ctx, "label", "deployment/web", "-n", first.namespace, v1alpha1.CanaryLabel+"=true")
+		kubectl(ctx, "rollout", "pause", "deployment/web", "-n", first.namespace)
+		asOwner := bindUserRole(ctx, first.namespace, "olga", "cluster-admin")
+		asTenant := bindUserRole(ctx, follower.namespace, "tom", "cluster-admin")
+
+		for i, proceed := range [][]string{follower.command("proceed"), first.command("proceed"), first.command("proceed", asOwner...)} {
+			By("a new change waits for the canary")
+			causes := existingRequest(ctx, first.web).Status.Causes
+			rewrite(ctx, first.bundle, fmt.Sprint(i))
+			Eventually(existingRequest).WithContext(ctx).WithArguments(first.web).Should(And(
+				HaveField("Status.Causes", Not(Equal(causes))), HaveField("Status.Phase", v1alpha1.PhaseWaitingForRollout)))
+			for _, t := range all[1:] {
+				rewrite(ctx, t.bundle, fmt.Sprint(i))
+				blocked(ctx, v1alpha1.ReasonAwaitingCanary, t.web)
+			}
+			Expect(pluginOutput(ctx, follower.command("explain")...)).To(
+				ContainSubstring("kubectl kick proceed -n %s deployment/web --override", follower.namespace))
+			Expect(json.Marshal(existingRequest(ctx, follower.web))).NotTo(ContainSubstring(first.namespace))
+
+			By("only an override for the canary's namespace releases the followers")
+			Expect(pluginError(ctx, append(follower.command("proceed", asTenant...), "--override"))).To(ContainSubstring("allNamespaces needs"))
+			Expect(pluginError(ctx, proceed)).To(ContainSubstring("add --override"))
+			expectRestarts(ctx, i, follower.web, all[2].web)
+			pluginOutput(ctx, append(proceed, "--override")...)
+			expectRestarts(ctx, i+1, follower.web, all[2].web)
+			waitForPhase(ctx, v1alpha1.PhaseSucceeded, follower.web, all[2].web)
+		}
+		expectRestarts(ctx, 0, first.web)
+	}, NodeTimeout(pollTimeout*3))
+
 	It("stalls its followers while another source keeps changing, until that source is ignored", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		password := secret(namespace, "db", "1")

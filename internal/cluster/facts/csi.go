@@ -153,6 +153,7 @@ func (g *Gathering) setPeerRotationTime(ctx context.Context, own csi.Result, w *
 	}
 	rotation := own.PeerRotation(csi.Check(own.Class, csiWorkload(w, inspection.Pods, request), g.csiState.report), g.Now())
 	peer.OwnChangedAt = rotation.RotatedAt
+	peer.ChangeExpected = !rotation.ExpectedUntil.IsZero()
 	if rotation.RotatedAt.IsZero() {
 		peer.ChangedAt = rotation.RotatedAt
 	}

@@ -186,7 +186,7 @@ func (c Copies) earlierCanaries(input Input) (peers []Peer) {
 func (c Copy) canariesDuring(span sourcerecord.Span, input Input) []Peer {
 	peers := c.lostCanaries(span, input)
 	for _, consumer := range c.Consumers {
-		trials := c.Trials.By(consumer.ID).Since(span.Since)
+		trials := input.counted(c.Trials.about(consumer.ID, span.Since))
 		verifies := consumer.HasCanaryLabel || c.Record.Keys.AffectedByChange(consumer.Reference, span.Since)
 		if len(trials) == 0 || !trials[0].Change.ChangedAt.Time.Before(span.Until) || !verifies {
 			continue
@@ -208,10 +208,13 @@ func (c Copy) canariesDuring(span sourcerecord.Span, input Input) []Peer {
 func (c Copies) expectedCanaries(peers []Peer) (expected []Peer) {
 	for _, other := range c.All {
 		for _, consumer := range other.Consumers {
-			switch {
+			switch i := slices.IndexFunc(peers, func(peer Peer) bool { return peer.ID == consumer.ID }); {
 			case consumer.Rollout.Replicas == 0, consumer.Rollout.AllBelowPartition, consumer.isReferenced():
-			case slices.ContainsFunc(peers, func(peer Peer) bool { return peer.ID == consumer.ID }):
-				expected = append(expected, consumer.asPeer(Restarting))
+			case i >= 0:
+				deployed := consumer.asPeer(Restarting)
+				deployed.UntriedAt = peers[i].UntriedAt
+				deployed.requestedProceed = peers[i].requestedProceed
+				expected = append(expected, deployed)
 			default:
 				expected = append(expected, consumer.asPeer(CopyOutdated))
 			}

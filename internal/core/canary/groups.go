@@ -138,7 +138,7 @@ func (s SourceConsumers) candidates(change time.Time) (found []candidate) {
 			return key.ChangedAt.Equal(change) && c.Reference.Reads(key.Name)
 		}
 		if at := cmp.Or(c.OwnChangedAt, change); !c.ChangedAt.Before(change) {
-			found = append(found, candidate{c, at, slices.ContainsFunc(s.Keys, reads), s.Trials.By(c.ID).Since(at)})
+			found = append(found, candidate{c, at, slices.ContainsFunc(s.Keys, reads), s.Trials.about(c.ID, at)})
 		}
 	}
 	return found

@@ -30,9 +30,22 @@ func (t Trials) Of(source sourceref.Source) Trials {
 	return t.Where(func(trial v1alpha1.Trial) bool { return SourceOf(trial) == source })
 }
 
-// By returns the trials of one workload.
+// By returns the trials that one workload has made. A skipped trial is none of them.
 func (t Trials) By(id ID) Trials {
-	return t.Where(func(trial v1alpha1.Trial) bool { return trial.Kind == id.Kind && trial.Name == id.Name })
+	return t.Where(func(trial v1alpha1.Trial) bool { return id.IsCanaryOf(trial) && !IsSkipped(trial) })
+}
+
+// IsCanaryOf reports whether a trial of the workload's namespace is about the workload.
+func (id ID) IsCanaryOf(trial v1alpha1.Trial) bool {
+	return trial.Kind == id.Kind && trial.Name == id.Name
+}
+
+// about returns the trials that decide on one workload with one change. A skipped trial has no Pods, so it covers no earlier change.
+func (t Trials) about(id ID, change time.Time) Trials {
+	return t.Since(change).Where(func(trial v1alpha1.Trial) bool {
+		skipsOther := IsSkipped(trial) && !trial.Change.ChangedAt.Time.Equal(change)
+		return id.IsCanaryOf(trial) && !skipsOther
+	})
 }
 
 // Since returns the trials of a change and of later ones. The Pods of a later trial have that change too.
@@ -146,7 +159,7 @@ func (s SourceConsumers) lostCanaries(period sourcerecord.Span, input Input) (pe
 	deployed := ofChange.Where(deployedWithChange)
 	for _, trial := range ofChange {
 		id := ID{Namespace: s.Namespace, Kind: trial.Kind, Name: trial.Name}
-		own := s.Trials.By(id).Since(period.Since)
+		own := s.Trials.about(id, period.Since)
 		peer := Peer{ID: id, State: Failed, RestartedAt: trial.StartedAt.Time, RefusesProceed: true, Proceed: input.proceedIn(own)}
 		if !period.Until.IsZero() { // A decision about later content says nothing about this content.
 			peer.Proceed = input.proceedIn(Trials{trial})
@@ -154,6 +167,7 @@ func (s SourceConsumers) lostCanaries(period sourcerecord.Span, input Input) (pe
 		replacesIt := func(c Consumer) bool { return c.ID == id || deployed.By(c.ID).passedBefore(period.Until) }
 		switch {
 		case slices.ContainsFunc(s.Consumers, replacesIt):
+		case slices.ContainsFunc(peers, func(listed Peer) bool { return listed.ID == id }): // It was skipped, and has restarted later.
 		case peer.Proceed != nil:
 			peer.State = Passed
 			peers = append(peers, peer)
