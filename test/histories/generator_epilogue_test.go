@@ -5,7 +5,10 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -148,13 +151,7 @@ func (g *generator) failCanaryAndProceed(t *rapid.T) {
 	if len(followers) == 0 {
 		return
 	}
-	proceed := judge.Proceed{At: c.now}
-	oneOf(t, "follower", followers...).proceedAsFollower()
-	g.finishRollouts(others)
-	for _, w := range others {
-		proceed.Others = append(proceed.Others, g.trace.stateOf(w))
-	}
-	g.trace.Proceeds = append(g.trace.Proceeds, proceed)
+	g.proceedOn(oneOf(t, "follower", followers...), others)
 }
 
 // deleteAllNamespaces checks that no ledger outlives the namespaces, with or without a leader during their deletion.
@@ -173,4 +170,59 @@ func (g *generator) deleteAllNamespaces(t *rapid.T) {
 	}
 	c.advance(5 * time.Minute)
 	c.expectLedgers()
+}
+
+// skipUnstartedCanary fills the deleted namespaces again, with a labelled canary that never starts. A user proceeds on one follower.
+func (g *generator) skipUnstartedCanary(t *rapid.T, deleted []client.Object) {
+	c := g.c
+	g.trace.onPatch = nil // It would break the first workload that restarts.
+	for _, in := range deleted {
+		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in.GetName(), Labels: in.GetLabels()}})
+	}
+	namespaces := []string{namespace}
+	if len(g.fixed.Restart.SharedSources) > 0 {
+		namespaces = g.namespaces
+	}
+	rotate := func() {
+		content := g.newContent("a", "b", "c")
+		for _, in := range namespaces {
+			c.write(copyIn(in, db), content)
+		}
+	}
+	rotate()
+	c.advance(time.Minute)
+	canary := c.create(workloadKey{v1alpha1.Deployment, "labelled"}, workloadSpec{replicas: 1}, fastTiming)
+	canary.labelAsCanary()
+	var followers []*workload
+	for _, in := range namespaces {
+		key := workloadKey{oneOf(t, "kind", builtinKinds...), qualified("follower", in)}
+		followers = append(followers, c.create(key, workloadSpec{replicas: 2}, fastTiming))
+	}
+	c.advance(10 * time.Minute)
+
+	blocks := []func(){canary.pauseRollouts}
+	if !c.hasPDB { // A Pod that is down would exhaust the budget.
+		blocks = append(blocks, canary.deployUnready, canary.deployAndGoDown)
+	}
+	c.managers[0].stop() // So the deploy comes before KICK's restart.
+	rotate()
+	c.advance(2 * time.Second)
+	oneOf(t, "what blocks the canary", blocks...)()
+	g.startManager(t)()
+	c.advance(oneOf(t, "before the proceed", 3*time.Minute, 20*time.Minute))
+	g.proceedOn(oneOf(t, "follower", followers...), followers)
+}
+
+// proceedOn makes the decision on one follower, and notes for the judge what becomes of all workloads but the canary.
+func (g *generator) proceedOn(follower *workload, others []*workload) {
+	if g.c.objects.request(follower.key).Status.Gate == nil {
+		g.c.t.Fatalf("%s\n%s has not waited for the canary", g.c.recentLog(), follower.key)
+	}
+	proceed := judge.Proceed{At: g.c.now}
+	follower.proceedAsFollower()
+	g.finishRollouts(others)
+	for _, w := range others {
+		proceed.Others = append(proceed.Others, g.trace.stateOf(w))
+	}
+	g.trace.Proceeds = append(g.trace.Proceeds, proceed)
 }

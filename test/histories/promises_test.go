@@ -39,12 +39,18 @@ func checkPromises(t *testing.T, hostile bool) {
 		}
 		due += len(g.trace.DueAttempts())
 		hazards += len(g.trace.Hazards)
-		g.trace.Hazards = nil
-		for _, broken := range g.trace.Broken() {
+		unexcused := g.trace.Trace
+		unexcused.Hazards = nil
+		for _, broken := range unexcused.Broken() {
 			promise, _, _ := strings.Cut(broken, ":")
 			excused[promise]++
 		}
+		namespaces := g.c.objects.all("Namespace")
 		g.deleteAllNamespaces(t)
+		if oneIn(t, "a canary that never starts", 3) {
+			g.skipUnstartedCanary(t, namespaces)
+			g.c.askJudge()
+		}
 	})
 	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)
