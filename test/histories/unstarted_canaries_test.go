@@ -259,3 +259,36 @@ func TestTheLongSoakOfADeployedCanaryRaisesNoAlarmAndCanBeSkipped(t *testing.T) 
 	s.c.advance(time.Minute)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
+
+func TestStalledFollowersChooseTheSafestCanaryOnceTheLabelIsGone(t *testing.T) {
+	s, canary := withLabelledCanary(t, v1alpha1.Deployment, workloadSpec{})
+	s.c.create(workloadKey{v1alpha1.Deployment, "api"}, workloadSpec{replicas: 3, recreate: true}, fastTiming)
+	canary.pauseRollouts()
+	canary.takeDown()
+	s.c.advance(time.Minute)
+	s.changeKey("a")
+	s.expectStalled(v1alpha1.ReasonCanaryFailed, "has no available Pod")
+	canary.labels = nil
+	canary.store()
+	s.c.advance(5 * time.Minute)
+	if patches := s.c.trace.Patches; len(patches) != 2 || patches[0].Recreates {
+		t.Errorf("%s\nwant two restarts, the rolling update first", s.c.recentLog())
+	}
+}
+
+func TestSkippingACanaryWithoutAnOverrideDoesNotCountForAClusterPolicy(t *testing.T) {
+	s, canary := withLabelledCanary(t, v1alpha1.Deployment, workloadSpec{})
+	canary.pauseRollouts()
+	s.w.pauseRollouts()
+	s.changeKey("a")
+	s.w.proceedWith(v1alpha1.Proceed{})
+	s.c.advance(time.Minute)
+	s.c.setClusterPolicy("strict", v1alpha1.ClusterKickPolicySpec{Restart: v1alpha1.Restart{Canary: 1}})
+	s.c.advance(time.Minute)
+	s.w.unblock()
+	s.c.advance(time.Hour)
+	s.expectAwaitingCanary("--override")
+	s.w.proceedWith(v1alpha1.Proceed{Override: true})
+	s.c.advance(time.Minute)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}
