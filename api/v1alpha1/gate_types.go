@@ -56,7 +56,7 @@ type Gate struct {
 	// +optional
 	CanaryUID types.UID `json:"canaryUID,omitempty"`
 
-	// trial identifies the canary's restart, for spec.proceed.stamp. It is absent until that restart begins.
+	// trial identifies the canary's restart, or the wait for a canary that cannot start, for spec.proceed.stamp.
 	//
 	// +optional
 	Trial string `json:"trial,omitempty"`

@@ -273,7 +273,8 @@ type Trial struct {
 	// +optional
 	DownBefore bool `json:"downBefore,omitempty"`
 
-	// stamp identifies the restart that began the trial. It is empty if the Pods got the change in another way.
+	// stamp identifies the restart that began the trial. It is empty if the Pods got the change in another way, and "skipped"
+	// if a user proceeded before the canary had started.
 	//
 	// +optional
 	Stamp string `json:"stamp,omitempty"`

@@ -223,8 +223,9 @@ spec:
                   type: array
                   x-kubernetes-list-type: atomic
                 stamp:
-                  description: stamp identifies the restart that began the trial.
-                    It is empty if the Pods got the change in another way.
+                  description: |-
+                    stamp identifies the restart that began the trial. It is empty if the Pods got the change in another way, and "skipped"
+                    if a user proceeded before the canary had started.
                   type: string
                 startedAt:
                   description: startedAt is when the trial began.

@@ -980,8 +980,8 @@ spec:
                       the window that determines it. It is absent unless the restart waits for a known opening.
                     type: string
                   trial:
-                    description: trial identifies the canary's restart, for spec.proceed.stamp.
-                      It is absent until that restart begins.
+                    description: trial identifies the canary's restart, or the wait
+                      for a canary that cannot start, for spec.proceed.stamp.
                     type: string
                 required:
                 - reason
