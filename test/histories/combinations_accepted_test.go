@@ -16,6 +16,8 @@ type acceptedFault struct {
 	reason string
 	// says is a part of the false alarm. If the fault raises none, it is a part of the pipeline's output.
 	says string
+	// extraRestart is true if that is the whole fault.
+	extraRestart bool
 	// wayOut is nil if waiting is enough.
 	wayOut func(*play)
 }
@@ -42,6 +44,11 @@ var acceptedFaults = []acceptedFault{
 		cells:  regexp.MustCompile(`^Rollout/1/deploy/good/probe/`),
 		reason: "a release waits for a stable Pod that is not ready, and the gate cannot know that this is brief",
 		says:   v1alpha1.ReasonReleaseFailed,
+	},
+	{
+		cells:        regexp.MustCompile(`^Deployment/./deploy/good/new-leader/`),
+		reason:       "only the earlier leader knew the order of the write and the deploy within their second",
+		extraRestart: true,
 	},
 }
 

@@ -71,7 +71,13 @@ func (p *play) expectGoodValueToArrive() {
 	}
 	finished := p.finishes()
 	p.c.trace.onStatus = nil
-	if fault := p.acceptedFault(); fault != nil {
+	allowedRestarts := p.neededRestarts() + p.manualRestarts
+	switch fault := p.acceptedFault(); {
+	case fault == nil:
+	case fault.extraRestart:
+		allowedRestarts++
+		p.check(p.restartsOf(p.w) == allowedRestarts, "this is no longer so: "+fault.reason)
+	default:
 		fails := falseAlarm != "" || !finished
 		p.check(fails && strings.Contains(cmp.Or(falseAlarm, p.guide.output.String()), fault.says), "this is no longer so: "+fault.reason)
 		if falseAlarm = ""; fault.wayOut != nil {
@@ -87,7 +93,7 @@ func (p *play) expectGoodValueToArrive() {
 	}
 	p.check(falseAlarm == "", "a false alarm: "+falseAlarm)
 	p.check(finished, "the rotation does not finish")
-	p.check(p.restartsOf(p.w) <= p.neededRestarts()+p.manualRestarts, "an extra restart")
+	p.check(p.restartsOf(p.w) <= allowedRestarts, "an extra restart")
 }
 
 // neededRestarts is zero if a deploy brings the value to all Pods. With OnDelete it replaces none, and the release of an Argo Rollout can
