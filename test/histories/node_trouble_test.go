@@ -155,6 +155,9 @@ func TestTheReplacementOfAnOldPodOnADeadNodeIsNotAddedByScaling(t *testing.T) {
 	full.full = true
 	s.rotate("2")
 	s.c.advance(time.Minute)
+	s.w.nodeFor(3).full = true
+	s.w.scaleTo(4)
+	s.c.advance(time.Minute)
 	s.w.timing.controller = time.Minute
 	s.w.loseNode(last)
 	s.c.advance(3 * time.Minute)
