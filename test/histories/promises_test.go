@@ -27,6 +27,7 @@ func checkPromises(t *testing.T, hostile bool) {
 		}})
 		g.end()
 		g.rotateAtRest()
+		namespaces := g.c.objects.all("Namespace") // The next step may delete one.
 		g.failCanaryAndProceed(t)
 		g.c.askJudge()
 		histories++
@@ -45,7 +46,6 @@ func checkPromises(t *testing.T, hostile bool) {
 			promise, _, _ := strings.Cut(broken, ":")
 			excused[promise]++
 		}
-		namespaces := g.c.objects.all("Namespace")
 		g.deleteAllNamespaces(t)
 		if oneIn(t, "a canary that never starts", 3) {
 			g.skipUnstartedCanary(t, namespaces)
