@@ -87,6 +87,9 @@ func (r *Reader) Facts(ctx context.Context, w *workload.Workload, providers []v1
 	facts := gitops.Facts{Workload: gitops.Workload{
 		Kind: w.Key.Kind, Namespace: w.Key.Namespace, Name: w.Key.Name, Labels: w.Labels(), Annotations: w.Object().GetAnnotations(),
 	}}
+	if referenced, refers := w.ReferencedWorkload(); refers {
+		facts.Workload.TemplateFrom = gitops.ID(referenced)
+	}
 	facts.ArgoCD = r.watches.argoCD(&facts.Workload, r.availability(v1alpha1.ProviderArgoCD))
 	facts.ArgoCD.LocalDestinations = r.options.LocalDestinations
 	facts.Flux = r.watches.flux(&facts.Workload, r.availability(v1alpha1.ProviderFlux))

@@ -18,6 +18,8 @@ type Workload struct {
 	// Labels and Annotations of its own metadata.
 	Labels      map[string]string
 	Annotations map[string]string
+	// TemplateFrom is the Deployment behind the workloadRef of an Argo Rollout, zero for none.
+	TemplateFrom ID
 }
 
 // ID names a workload in the inventory of an owner.
