@@ -1,0 +1,89 @@
+package gate_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/helm"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// fluxUpgrade is a HelmRelease whose upgrade has applied its manifests.
+type fluxUpgrade struct {
+	*gate.Input
+	owner    *gitops.FluxObject
+	revision *helm.Revision
+}
+
+func newFluxUpgrade() fluxUpgrade {
+	w := gitops.Workload{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}
+	owners := []gitops.FluxObject{{
+		Kind: gitops.HelmRelease, Inventory: []gitops.ID{w.ID()}, HasInventory: true, ReleaseName: "web", StorageNamespace: "shop",
+		Generation: 2, AttemptedGeneration: 2, ObservedGeneration: 1,
+		Ready: gitops.Condition{Status: "Unknown", ObservedGeneration: 2}, Reconciling: gitops.Condition{Status: "True", ObservedGeneration: 2},
+	}}
+	revisions := []helm.Revision{
+		{Number: 2, Status: "pending-upgrade", CreatedAt: noon, WrittenAt: noon, Record: &helm.Record{Progress: helm.Applying}},
+	}
+	return fluxUpgrade{owner: &owners[0], revision: &revisions[0], Input: &gate.Input{
+		Policy: policy.Effective{Policies: []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderFlux, true)}}, Now: noon, Stale: true,
+		Owners: gitops.Facts{Workload: w, Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Available}, Objects: owners}},
+		HelmRelease: helm.Release{
+			ID: helm.ID{Namespace: "shop", Name: "web"}, RecordsLoaded: true, WorkloadAppliedAt: noon, Revisions: revisions,
+		},
+	}}
+}
+
+func TestAHelmReleaseBlocksUntilHelmHasAppliedItsManifests(t *testing.T) {
+	const forFlux, forHelm, failed = v1alpha1.ReasonSyncInProgress, v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonOutOfSync
+	const wayOut = "kubectl kick restart --override"
+	for name, tc := range map[string]struct {
+		edit         func(fluxUpgrade)
+		reason, says string
+	}{
+		"an upgrade has applied them":  {func(fluxUpgrade) {}, "", ""},
+		"an install has applied them":  {func(u fluxUpgrade) { u.revision.Status = "pending-install" }, "", ""},
+		"a reset began the upgrade":    {func(u fluxUpgrade) { u.owner.ReconcileRequested = true }, "", ""},
+		"a migration runs":             {func(u fluxUpgrade) { u.revision.Record.Progress = helm.BeforeManifests }, forHelm, ""},
+		"the records are not read yet": {func(u fluxUpgrade) { u.HelmRelease.RecordsLoaded = false }, forHelm, ""},
+		"a read has failed":            {func(u fluxUpgrade) { u.revision.Record = &helm.Record{ReadError: "no", Unanswered: true} }, forHelm, ""},
+		"the record is malformed":      {func(u fluxUpgrade) { u.revision.Record.ReadError = "no" }, forFlux, wayOut},
+		"the records are elsewhere":    {func(u fluxUpgrade) { u.HelmRelease.Revisions = nil }, forFlux, wayOut},
+		"another release":              {func(u fluxUpgrade) { u.owner.ReleaseName = "api" }, forFlux, wayOut},
+		"another storage namespace":    {func(u fluxUpgrade) { u.owner.StorageNamespace = "flux" }, forFlux, wayOut},
+		"the policy ignores Helm":      {func(u fluxUpgrade) { u.Policy.Policies[0].IgnoresHelm = true }, forFlux, wayOut},
+		"Helm has not begun":           {func(u fluxUpgrade) { u.revision.Status = "deployed" }, forFlux, "is being reconciled"},
+		"Helm hangs":                   {func(u fluxUpgrade) { u.Now = noon.Add(time.Hour) }, forFlux, wayOut},
+		"Helm rolls back":              {func(u fluxUpgrade) { u.revision.Status = "pending-rollback" }, forFlux, ""},
+		"Helm uninstalls":              {func(u fluxUpgrade) { u.revision.Status = "uninstalling" }, forFlux, ""},
+		"it is suspended":              {func(u fluxUpgrade) { u.owner.Suspended = true }, v1alpha1.ReasonOwnerSuspended, ""},
+		"it has failed":                {func(u fluxUpgrade) { u.owner.Ready.Status = "False" }, failed, ""},
+		"it has given up":              {func(u fluxUpgrade) { u.owner.Stalled.Status = "True" }, failed, ""},
+		"it has changed again":         {func(u fluxUpgrade) { u.owner.Generation = 3 }, forFlux, "has not been reconciled since"},
+		"it prepares the upgrade":      {func(u fluxUpgrade) { u.owner.AttemptedGeneration = 1 }, forFlux, "is being reconciled"},
+		"it is a Kustomization":        {func(u fluxUpgrade) { u.owner.Kind = gitops.Kustomization }, forFlux, "is being reconciled"},
+		"Helm may replace the change":  {func(u fluxUpgrade) { u.LatestChangeAt = noon.Add(-time.Hour) }, forFlux, ""},
+		"Helm has kept the change": {func(u fluxUpgrade) {
+			u.LatestChangeAt = noon.Add(-time.Hour)
+			u.Now = noon.Add(time.Minute)
+		}, "", ""},
+		"the plugin may list no records":   {func(u fluxUpgrade) { u.HelmRelease = helm.Release{FromRequestStatus: true, Forbidden: true} }, "", ""},
+		"the plugin sees the request wait": {func(u fluxUpgrade) { u.HelmRelease.ReportedOwnerWait = true }, forFlux, wayOut},
+	} {
+		t.Run(name, func(t *testing.T) {
+			upgrade := newFluxUpgrade()
+			tc.edit(upgrade)
+			block := gate.Evaluate(*upgrade.Input)
+			if block == nil {
+				block = &gate.Block{}
+			}
+			if block.Reason != tc.reason || !strings.Contains(block.Message, tc.says) {
+				t.Errorf("%q: %q, want %q: %q", block.Reason, block.Message, tc.reason, tc.says)
+			}
+		})
+	}
+}
