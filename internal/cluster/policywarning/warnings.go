@@ -5,7 +5,6 @@ package policywarning
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -246,34 +245,22 @@ func warnMaxQuiet(in warningInput) []string {
 		"so KICK never waits for the whole quiet period; raise maxQuiet or lower quietPeriod", maxQuiet.Duration, quiet.Duration)}
 }
 
-// argoCDInstance is a common custom tracking label. Argo CD's default label proves nothing, because most Helm charts set it too.
-const argoCDInstance = "argocd.argoproj.io/instance"
-
 func warnGitOpsProvider(in warningInput) []string {
 	if in.parsed.Provider != v1alpha1.ProviderNone {
 		return nil
 	}
-	trackingKeys := map[v1alpha1.GitOpsProvider][]string{
-		v1alpha1.ProviderArgoCD: {gitops.TrackingAnnotation, argoCDInstance},
-		v1alpha1.ProviderFlux:   {gitops.KustomizationLabel, gitops.HelmReleaseLabel},
-	}
 	var warnings []string
-	for _, provider := range slices.Sorted(maps.Keys(trackingKeys)) {
+	for _, tool := range gitops.Tools() {
 		var deployed []string
 		for _, workload := range in.selected {
-			if slices.ContainsFunc(trackingKeys[provider], workload.hasLabelOrAnnotation) {
+			if tool.Tracks(workload.Labels, workload.policyWorkload.Annotations) {
 				deployed = append(deployed, workload.Name)
 			}
 		}
 		if len(deployed) > 0 {
 			warnings = append(warnings, fmt.Sprintf("spec.gitOps.provider: is None, but the labels or annotations of %s show that "+
-				"%s deploys it; to make restarts wait for %[2]s, set %[2]s or Auto", policy.FirstAndCount(deployed), provider))
+				"%s deploys it; to make restarts wait for %[2]s, set %[2]s or Auto", policy.FirstAndCount(deployed), tool.Provider))
 		}
 	}
 	return warnings
-}
-
-func (n nearbyWorkload) hasLabelOrAnnotation(key string) bool {
-	_, annotated := n.policyWorkload.Annotations[key]
-	return annotated || n.Labels.Has(key)
 }

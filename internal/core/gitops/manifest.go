@@ -104,7 +104,7 @@ func (w Writer) declaresStamp() bool {
 }
 
 func (m Manifest) fromArgoCD() bool {
-	return m.Annotations[TrackingAnnotation] != "" || m.Labels["argocd.argoproj.io/instance"] != "" ||
+	return m.Annotations[TrackingAnnotation] != "" || m.Labels[argoInstanceLabel] != "" ||
 		slices.ContainsFunc(m.Writers, func(w Writer) bool { return strings.HasPrefix(w.Manager, "argocd") })
 }
 

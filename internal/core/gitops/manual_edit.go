@@ -27,26 +27,26 @@ func (e ManualEdit) RevertWarning() string {
 	labels := e.Object.GetLabels()
 	annotations := e.Object.GetAnnotations()
 	removesKubectlFields := !strings.EqualFold(annotations[fluxMergeAnnotation], "Merge")
-	byFlux := labels[KustomizationLabel] != "" || e.appliedBy(kustomizeManager, "spec")
+	byFlux := labels[KustomizationLabel] != "" || ownsField(e.Object, kustomizeManager, "spec")
 	switch {
 	case slices.Contains([]string{argoManager, kustomizeManager, releaseManager}, e.Manager):
 		return ""
-	case e.appliedBy(kustomizeManager, e.Field):
+	case ownsField(e.Object, kustomizeManager, e.Field):
 		return "Flux applies this field from Git, and will undo your change; change it in Git, or run flux suspend kustomization first"
 	case byFlux && removesKubectlFields && strings.HasPrefix(e.Manager, "kubectl"):
 		return "Flux applies this object, and will remove a field that kubectl has set; set it in Git, or undo your change and repeat it " +
 			"with " + KeepUnderFlux
-	case labels[HelmReleaseLabel] != "", e.appliedBy(releaseManager, "spec"):
+	case labels[HelmReleaseLabel] != "", ownsField(e.Object, releaseManager, "spec"):
 		return "a HelmRelease of Flux applies this object and may undo your change; change it in Git, or run flux suspend helmrelease first"
-	case annotations[TrackingAnnotation] != "", e.appliedBy(argoManager, "spec"):
+	case annotations[TrackingAnnotation] != "", ownsField(e.Object, argoManager, "spec"):
 		return "Argo CD applies this object, and a sync may undo your change; change it in Git, or turn off the automated sync first"
 	default:
 		return ""
 	}
 }
 
-func (e ManualEdit) appliedBy(manager, field string) bool {
-	return slices.ContainsFunc(e.Object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+func ownsField(object metav1.Object, manager, field string) bool {
+	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Manager == manager && entry.FieldsV1 != nil && strings.Contains(entry.FieldsV1.GetRawString(), `"f:`+field+`"`)
 	})
 }

@@ -168,7 +168,7 @@ func checkGitOps(ctx context.Context, c *checker) {
 			policiesByProvider[provider] = append(policiesByProvider[provider], nameOf(object))
 		}
 	}
-	if len(policiesByProvider) == 0 {
+	if warned := warnOfUnawaitedTools(ctx, c); !warned && len(policiesByProvider) == 0 {
 		c.ok("no policy%s waits for Argo CD or Flux (spec.gitOps.provider)", c.inScope())
 		return
 	}

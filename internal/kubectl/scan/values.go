@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/credential"
+	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/revocation"
 )
 
@@ -78,7 +79,7 @@ func (i *inventory) readValues(key source.Key, object client.Object) {
 		switch i.query.OldValue.Find(values[name]) {
 		case credential.Found:
 			kept.WithOldValue = append(kept.WithOldValue, name)
-			i.addPlace(key, name, content.Immutable)
+			i.addPlace(key, name, content.Immutable, gitops.ToolApplying(object))
 		case credential.TooLarge:
 			kept.TooLarge = append(kept.TooLarge, name)
 		case credential.NotFound:
