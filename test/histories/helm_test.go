@@ -34,6 +34,8 @@ type chart struct {
 	writtenAt map[sourceref.Source]time.Time
 	// busy is true while the command runs.
 	busy bool
+	// underFlux is true if a HelmRelease runs the command.
+	underFlux bool
 }
 
 var chartSources = []sourceref.Source{db, cfg}
@@ -152,6 +154,7 @@ func (ch *chart) begin(r *chartRevision) *chartRevision {
 	r.startedAt = ch.c.now
 	ch.revisions = append(ch.revisions, r)
 	ch.busy = true
+	ch.reportToFlux(r)
 	ch.store(r)
 	return r
 }
@@ -165,6 +168,7 @@ func (ch *chart) end(r *chartRevision, status, description string) {
 	r.description = description
 	ch.busy = false
 	ch.store(r)
+	ch.reportToFlux(r)
 }
 
 // deployed is the last revision that has succeeded.
