@@ -35,6 +35,10 @@ var _ = Describe("An owner that waits for health", func() {
 			g.Expect(p.Status.ObservedGeneration).To(Equal(p.Generation))
 		}).WithContext(ctx).Should(Succeed())
 	}
+	expirePassword := func(ctx context.Context, w client.Object) {
+		nextSecond() // A Pod that turns unready in its first second looks as if it were still starting.
+		makeOnePodUnready(ctx, w)
+	}
 	expectNoStamp := func(ctx context.Context, workloads ...client.Object) {
 		GinkgoHelper()
 		for _, w := range workloads {
@@ -56,7 +60,7 @@ var _ = Describe("An owner that waits for health", func() {
 		}
 		awaitOwners(ctx, namespace, d.canary)
 		for _, w := range c.workloads[:d.unready] {
-			makeOnePodUnready(ctx, w)
+			expirePassword(ctx, w)
 		}
 
 		owner.begin()
@@ -117,7 +121,7 @@ var _ = Describe("An owner that waits for health", func() {
 		owner := fluxOwner(ctx, helmReleases, s.namespace, s.web)
 		report(ctx, owner, conditions(condition("Stalled", "True", "RetriesExceeded", owner.GetGeneration())))
 		awaitOwners(ctx, s.namespace, false)
-		makeOnePodUnready(ctx, s.web)
+		expirePassword(ctx, s.web)
 		Eventually(s.upgrade(ctx, "value=two", "--wait", "--timeout=1s")).WithContext(ctx).Should(Receive(HaveOccurred()))
 		Expect(blocked(ctx, v1alpha1.ReasonOutOfSync, s.web).Status.Gate.Message).To(ContainSubstring("--reset"))
 
