@@ -292,3 +292,17 @@ func TestSkippingACanaryWithoutAnOverrideDoesNotCountForAClusterPolicy(t *testin
 	s.c.advance(time.Minute)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
+
+func TestANewLeaderReadsTheCopyOfALabelledCanaryBeforeItChoosesAnother(t *testing.T) {
+	s, first := withCopies(t, 1, defaultQuiet)
+	first.labelAsCanary()
+	first.pauseRollouts()
+	for value := 2; value < 30; value++ { // Each leader works in another order.
+		s.c.managers[0].stop()
+		s.copyTo(fmt.Sprint(value), "2", first, s.w)
+		s.c.advance(time.Minute)
+		s.startLeader()
+		s.c.advance(time.Minute)
+	}
+	s.expectRestarts(0)
+}

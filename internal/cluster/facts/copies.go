@@ -54,7 +54,8 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 		if found.InCanaryNamespace {
 			var err error
 			found.SourceConsumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests)
-			if err == nil && followsOthers && len(found.Consumers) > 0 { // KICK does not read a source without consumers.
+			goesFirst := func(c canary.Consumer) bool { return followsOthers || c.HasCanaryLabel }
+			if err == nil && key.Namespace != g.Facts.Namespace && slices.ContainsFunc(found.Consumers, goesFirst) {
 				err = g.awaitReadOfCopy(ctx, key, found.Record)
 			}
 			if err != nil {
@@ -96,8 +97,8 @@ func (g *Gathering) formerCopies(
 	return former
 }
 
-// awaitReadOfCopy returns ErrWorkloadChanged if a copy in a canary namespace was written after KICK read it. Until then, the new content
-// of another namespace would look like its own change, and skip the wait.
+// awaitReadOfCopy returns ErrWorkloadChanged if the copy of a workload that goes first was written after KICK read it. Until then, the
+// new content of another namespace would look like its own change, and skip the wait.
 func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *sourcerecord.Record) error {
 	metadata, err := g.Resolver.Sources.Metadata(ctx, key)
 	if metadata != nil && g.ReconcileCache.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
