@@ -40,10 +40,11 @@ func (g *generator) addFlux(*rapid.T) {
 	})
 }
 
-// addHelm installs the first namespace as a chart.
+// addHelm installs the first namespace as a chart. If the policy waits for Flux, a HelmRelease runs its upgrades.
 func (g *generator) addHelm(t *rapid.T) {
 	owned := slices.DeleteFunc(g.c.sortedWorkloads(), func(w *workload) bool { return w.key.namespace() != namespace || w.isArgoRollout() })
 	g.c.installChart(map[sourceref.Source]bool{db: oneIn(t, "Secret is a hook", 4), cfg: oneIn(t, "ConfigMap is a hook", 4)}, owned...)
+	g.c.chart.underFlux = g.fixed.GitOps.Provider == v1alpha1.ProviderFlux
 	g.addAction(2, g.upgrade)
 }
 
