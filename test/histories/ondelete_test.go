@@ -166,6 +166,17 @@ func TestOnDeleteAdvisesDeletingAPodThatACorrectionWouldFix(t *testing.T) {
 	})
 }
 
+func TestOnDeleteAdvisesKeepingAnUnreadyOldPodWhileANewOneCrashes(t *testing.T) {
+	forOnDelete(t, "2"+string(crashes), func(s *scenario) {
+		s.replacePod(5 * time.Minute)
+		s.w.live()[0].failProbe(10 * time.Second)
+		s.c.advance(3 * time.Second)
+		if advice := s.advice(); !strings.HasPrefix(advice, "wait") {
+			s.Errorf("explain advises %q", advice)
+		}
+	})
+}
+
 func TestOnDeleteWaitsForItsNewPodsIfAnOldOneHasTheValueAlready(t *testing.T) {
 	forOnDelete(t, "2", func(s *scenario) {
 		s.replaceOutdated()

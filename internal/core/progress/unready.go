@@ -60,11 +60,16 @@ func (u UnreadyPods) Without(reason Reason) UnreadyPods {
 	return u.where(func(pod UnreadyPod) bool { return pod.Reason != reason })
 }
 
-// ToDelete names the Pods that lack one of the changes, and that a deletion would replace.
+// ToDelete names the Pods that lack one of the changes, and that a deletion would replace. It names none while a Pod fails with the
+// changes, because an old Pod may recover, and its replacement would not.
 func (u UnreadyPods) ToDelete(changes freshness.ChangeResults) (names []string) {
 	for _, pod := range u.Without(NodeNotReady) {
-		if !pod.Terminating() && isStale(pod.Pod, changes) {
+		switch {
+		case pod.Terminating():
+		case isStale(pod.Pod, changes):
 			names = append(names, pod.Name)
+		case pod.Reason == Failing:
+			return nil
 		}
 	}
 	return names
