@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	canaries "github.com/kick-dev/kick/internal/core/canary"
 )
 
 func (w *workload) labelAsCanary() {
@@ -305,4 +306,21 @@ func TestANewLeaderReadsTheCopyOfALabelledCanaryBeforeItChoosesAnother(t *testin
 		s.c.advance(time.Minute)
 	}
 	s.expectRestarts(0)
+}
+
+func TestTheOwnerOfACanarySkipsItForTheChangesOfSeveralKeys(t *testing.T) {
+	s, first := withCopies(t, 1, defaultQuiet)
+	first.labelAsCanary()
+	first.pauseRollouts()
+	s.copyTo("2", "1", first, s.w)
+	s.copyTo("2", "2", first, s.w)
+	r := s.c.objects.request(first.key).DeepCopy()
+	r.Generation++
+	r.Spec.Proceed = &v1alpha1.Proceed{Stamp: canaries.UnstartedID(r), Override: true, RequestedBy: "alice"}
+	s.c.put(r)
+	s.expectOneRestartFixes()
+
+	s.copyTo("3", "2", first, s.w)
+	s.c.advance(time.Hour)
+	s.expectRestarts(1)
 }

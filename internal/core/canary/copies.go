@@ -213,7 +213,7 @@ func (c Copies) expectedCanaries(peers []Peer) (expected []Peer) {
 			case i >= 0:
 				deployed := consumer.asPeer(Restarting)
 				deployed.UntriedAt = peers[i].UntriedAt
-				deployed.requestedProceed = peers[i].requestedProceed
+				deployed.request = peers[i].request
 				expected = append(expected, deployed)
 			default:
 				expected = append(expected, consumer.asPeer(CopyOutdated))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // A canary that has not started has no trial that a user could name. The ID of such a wait lists one checksum for each awaited change, so
@@ -74,12 +75,11 @@ func UnstartedID(request *v1alpha1.KickRequest) string {
 // that decision, and the start of its skipped trial.
 func (a *Assignment) skippedUnstarted(own *v1alpha1.Proceed, input Input) (skipped []Peer) {
 	for _, peer := range a.WaitsFor {
-		applies := func(proceed *v1alpha1.Proceed) bool { return input.honors(proceed) && peer.isNamedIn(proceed.Stamp) }
 		switch {
-		case applies(own) && a.reaches(own, peer):
+		case input.honors(own) && peer.isNamedIn(own.Stamp) && a.reaches(own, peer):
 			peer.Proceed = own
-		case applies(peer.requestedProceed):
-			peer.Proceed = peer.requestedProceed
+		case peer.isSkippedByItsOwner(input):
+			peer.Proceed = peer.request.Spec.Proceed
 		default:
 			continue
 		}
@@ -87,6 +87,17 @@ func (a *Assignment) skippedUnstarted(own *v1alpha1.Proceed, input Input) (skipp
 		skipped = append(skipped, peer)
 	}
 	return skipped
+}
+
+// isSkippedByItsOwner checks the decision on the canary's request. That request shows only the newest change of a source, so a decision
+// about that change covers the earlier changes of other keys too.
+func (p Peer) isSkippedByItsOwner(input Input) bool {
+	if !p.Unstarted() || p.request == nil || !input.honors(p.request.Spec.Proceed) {
+		return false
+	}
+	newest := p
+	newest.UntriedAt = timeutil.Latest(p.UntriedAt, requeststatus.Changes(p.request.Status.Causes)[p.AwaitedFor.Source])
+	return p.isNamedIn(p.request.Spec.Proceed.Stamp) || newest.isNamedIn(p.request.Spec.Proceed.Stamp)
 }
 
 func (p Peer) isNamedIn(id string) bool {
