@@ -29,7 +29,7 @@ func (c *check) checkCopies(scan Scan) {
 			c.checkPods(source, consumer, change)
 			c.Pods.add(consumer, change, replaced)
 		}
-		c.checkRollouts(source)
+		c.checkRollouts(source, scan.StartedAt)
 	}
 	if scan.UnusedCopiesUnseen {
 		c.note(Finding{Kind: CopiesUnseen})

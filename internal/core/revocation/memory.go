@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -34,6 +35,8 @@ type Memory struct {
 	awaited        awaitedWrites
 	// searched holds the versions of the last search, except those of the places.
 	searched map[Key]string
+	// crashed are the owners that this command has seen crash with the current value, by namespace/kind/name.
+	crashed sets.Set[string]
 }
 
 // OldVersion is a version of a source that had an old value in Keys.
@@ -77,6 +80,7 @@ func (m Memory) clone() Memory {
 	m.Owners = maps.Collect(maps.All(m.Owners))
 	m.Versions = cloneMap(m.Versions)
 	m.copies = cloneMap(m.copies)
+	m.crashed = m.crashed.Clone()
 	return m
 }
 

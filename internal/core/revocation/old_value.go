@@ -89,7 +89,7 @@ func (c *check) checkFormerPlace(source *Source, search *Scan) {
 		consumer.Pods = c.proveByFirstRead(source, consumer.Pods, search)
 		c.checkPods(source, consumer, change)
 	}
-	c.checkRollouts(source)
+	c.checkRollouts(source, search.StartedAt)
 }
 
 // checkOtherSource is for a source in which the old value was never seen. Nothing in the cluster tells what it held before its last change.
