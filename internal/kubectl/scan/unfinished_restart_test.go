@@ -13,6 +13,14 @@ func TestAWaitIsOnlyForTheRestartsOfItsSource(t *testing.T) {
 	type status = v1alpha1.KickRequestStatus
 	password := []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "db", ChangedAt: metav1.NewMicroTime(at(200.5))}}
 	settings := []v1alpha1.SourceChange{{Kind: v1alpha1.ConfigMap, Name: "db", ChangedAt: metav1.NewMicroTime(at(899))}}
+	supersededAt := func(second float64) func(*status) {
+		return func(s *status) {
+			s.History[1].Result = v1alpha1.ResultSuperseded
+			s.History[1].EndedAt = new(metav1.NewMicroTime(at(second)))
+			opened := metav1.Condition{Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, LastTransitionTime: metav1.NewTime(at(899))}
+			s.Conditions = append([]metav1.Condition{opened}, s.Conditions...)
+		}
+	}
 	for name, tc := range map[string]struct {
 		edit    func(*status)
 		awaited bool
@@ -23,7 +31,8 @@ func TestAWaitIsOnlyForTheRestartsOfItsSource(t *testing.T) {
 		"a Pod that was not ready before":       {func(s *status) { s.CurrentRollout.Before.Unready = []string{""} }, true},
 		"no record of the Pods before":          {func(s *status) { s.CurrentRollout.Before = nil }, true},
 		"a change of the Secret since":          {func(s *status) { s.CurrentRollout.StartedAt = metav1.NewMicroTime(at(199)) }, true},
-		"the Secret's restart was not complete": {func(s *status) { s.History[1].Result = v1alpha1.ResultSuperseded }, true},
+		"the Secret's restart was not complete": {supersededAt(900), true},
+		"the request has ended after that":      {supersededAt(500), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(managed, restartedByKick, scheduled(300), waiting)
