@@ -26,8 +26,12 @@ func (i Input) duringRelease(owner *gitops.FluxObject, block gitops.Block) *gito
 			"with spec.restart.helm: Ignore, KICK does not check whether Helm has applied the manifests", wayOut)
 	case olderChange && i.Now.Before(startedAt.Add(sourceWriteTime)):
 		block.RecheckAt = startedAt.Add(sourceWriteTime)
+	case release.ReportedOwnerWait:
+		block.Message = textutil.JoinParts(block.Message, wayOut)
 	case otherRelease, !release.FollowsDeploy(i.helmInput()):
 		block.Message = textutil.JoinParts(block.Message, "KICK cannot see a running upgrade in Helm's release records", wayOut)
+	case release.RunsPostHook() && !i.Urgent: // If the hook fails, the failed HelmRelease blocks the way back for Pods that work now.
+		block.Message = textutil.JoinParts(block.Message, "Helm is running the hooks that follow the manifests", wayOut)
 	default:
 		return nil
 	}

@@ -71,6 +71,19 @@ func TestAHelmReleaseBlocksUntilHelmHasAppliedItsManifests(t *testing.T) {
 			u.LatestChangeAt = noon.Add(-time.Hour)
 			u.Now = noon.Add(time.Minute)
 		}, "", ""},
+		"a retry may be past its hook": {func(u fluxUpgrade) {
+			u.revision.Record.Progress = helm.MaybeApplying
+			u.HelmRelease.WorkloadAppliedAt = time.Time{}
+			u.HelmRelease.Revisions = []helm.Revision{{Number: 1, Status: "deployed"}, *u.revision}
+		}, forHelm, wayOut},
+		"a later hook runs": {func(u fluxUpgrade) { u.revision.Record.Progress = helm.Applied }, forFlux, "hooks"},
+		"it waits for the restart": {func(u fluxUpgrade) {
+			u.revision.Record = &helm.Record{Progress: helm.Applied, HookWaitsForRestart: true}
+		}, "", ""},
+		"it may need the failing Pods": {func(u fluxUpgrade) {
+			u.revision.Record.Progress = helm.Applied
+			u.Urgent = true
+		}, "", ""},
 		"the plugin may list no records":   {func(u fluxUpgrade) { u.HelmRelease = helm.Release{FromRequestStatus: true, Forbidden: true} }, "", ""},
 		"the plugin sees the request wait": {func(u fluxUpgrade) { u.HelmRelease.ReportedOwnerWait = true }, forFlux, wayOut},
 	} {
