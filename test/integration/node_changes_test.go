@@ -154,8 +154,8 @@ var _ = Describe("A Deployment with Recreate and a Pod on a Node that is down", 
 
 		rewrite(ctx, source, "2")
 		Expect(blocked(ctx, v1alpha1.ReasonEvictionBlocked, web).Status.Gate.Message).To(ContainSubstring(dead.Name))
-		explain := append([]string{"explain", "deployment/web", "-n", namespace}, bindUserRole(ctx, namespace, "edith", "edit")...)
 		kubectl(ctx, "create", "rolebinding", "kick-view", "-n", namespace, "--role", "kick-view", "--user", "edith")
+		explain := append([]string{"explain", "deployment/web", "-n", namespace}, bindUserRole(ctx, namespace, "edith", "edit")...)
 		Expect(pluginOutput(ctx, explain...)).To(ContainSubstring("Kubernetes cannot stop Pod"))
 		Expect(revisions(ctx, web)).To(Equal(1))
 	}, NodeTimeout(2*pollTimeout))
