@@ -148,8 +148,8 @@ type GitOps struct {
 	// +kubebuilder:default=None
 	Provider GitOpsProvider `json:"provider,omitempty"`
 
-	// requireReconciled makes restarts wait until the workload's owner is in sync. The sync windows of an Argo CD project apply even with
-	// false. Defaults to true.
+	// requireReconciled makes restarts wait until the workload's owner is in sync, or has applied the workload and only waits for health.
+	// The sync windows of an Argo CD project apply even with false. Defaults to true.
 	//
 	// +optional
 	// +kubebuilder:default=true

@@ -338,8 +338,8 @@ spec:
                   requireReconciled:
                     default: true
                     description: |-
-                      requireReconciled makes restarts wait until the workload's owner is in sync. The sync windows of an Argo CD project apply even with
-                      false. Defaults to true.
+                      requireReconciled makes restarts wait until the workload's owner is in sync, or has applied the workload and only waits for health.
+                      The sync windows of an Argo CD project apply even with false. Defaults to true.
                     type: boolean
                 type: object
               guard:

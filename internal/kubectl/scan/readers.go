@@ -52,12 +52,20 @@ func (r *Report) unavailableReaders() (lines []string) {
 			named := place.Object == w.Owner || slices.Contains(place.Consumers, w.Owner)
 			return named && place.Namespace == w.Namespace
 		}
-		if w.Unavailable && slices.ContainsFunc(r.OldValue, reads) {
-			lines = append(lines, fmt.Sprintf("%s in %s: fix it, or %s", w.Owner, w.Namespace, HowToGoOnWithout(w.Owner)))
+		if !w.Unavailable || !slices.ContainsFunc(r.OldValue, reads) {
+			continue
 		}
+		line := fmt.Sprintf("%s in %s: fix it, or %s", w.Owner, w.Namespace, HowToGoOnWithout(w.Owner))
+		if w.Crashes.Any() {
+			line += " (" + AvailableAfterCrash + ")"
+		}
+		lines = append(lines, line)
 	}
 	return lines
 }
+
+// AvailableAfterCrash explains why a ready Pod may not be available yet.
+const AvailableAfterCrash = "after a crash, a Pod counts once it has been ready for a minute"
 
 // HowToGoOnWithout says how a user keeps a workload without an available Pod from blocking a wait. The owner is KIND/NAME.
 func HowToGoOnWithout(owner string) string {

@@ -27,11 +27,12 @@ func (r *round) crashWarnings() (lines []string) {
 	return distinct(lines)
 }
 
-// unavailableAdvice suspects the new value first. Going on without the workload ends the wait, and the pipeline then revokes the old value.
-func unavailableAdvice(f revocation.Finding) string {
+// unavailableSentence suspects the new value first. Going on without the workload ends the wait, and the pipeline then revokes.
+func unavailableSentence(f revocation.Finding) string {
 	wayOut := "if it stays down for another reason, " + scan.HowToGoOnWithout(f.Owner)
-	if f.Crashes.Any() {
-		return "read the logs, and correct the value if it is the cause; only " + wayOut
+	if !f.Crashes.Any() {
+		return f.Owner + noAvailablePod + "; " + wayOut
 	}
-	return wayOut
+	return f.Owner + " has no available Pod (" + scan.AvailableAfterCrash + ")" + crashesSuffix(f.Crashes) +
+		"; read the logs, and correct the value if it is the cause; only " + wayOut
 }
