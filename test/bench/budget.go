@@ -28,8 +28,12 @@ const (
 	duringStartSeconds = 15
 )
 
-// peakMebibytes is the target for KICK's memory, on the line through those for shape S and for ten times that size.
+// peakMebibytes is the target for KICK's memory, on the line through those for shape S and for ten times that size. Ordinary
+// workloads have to fit the chart's limit at every size.
 func peakMebibytes(shape Shape) float64 {
+	if shape.Ordinary {
+		return peakMebibytesOfTenS
+	}
 	beyond := max(0, float64(shape.Workloads())/float64(scaled(1).Workloads())-1)
 	return peakMebibytesOfS + (peakMebibytesOfTenS-peakMebibytesOfS)*beyond/9
 }

@@ -73,7 +73,7 @@ func (b *bench) clusterName(defaults bool) (string, error) {
 
 // originals is the part of the shape that the rest is copied from.
 func (s Shape) originals() Shape {
-	return Shape{Namespaces: 1, Sharers: 1, ReleaseBytes: s.ReleaseBytes}
+	return Shape{Namespaces: 1, Sharers: 1, ReleaseBytes: s.ReleaseBytes, Ordinary: s.Ordinary}
 }
 
 // policies returns the policy of each namespace, with the defaults or without delays.
@@ -121,7 +121,10 @@ func (b *bench) loadOriginals(ctx context.Context, parent string, defaults bool)
 	if err := b.k8s.create(ctx, originals.workloads()); err != nil {
 		return err
 	}
-	return b.awaitRollouts(ctx, originals.everyWorkload())
+	if err := b.awaitRollouts(ctx, originals.everyWorkload()); err != nil || !b.shape.Ordinary {
+		return err
+	}
+	return b.addOldReplicaSets(ctx, originals.everyWorkload())
 }
 
 // loadCopies writes the rest of the shape straight into etcd, and stops the control plane. The API server and the controllers would

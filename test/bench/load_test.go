@@ -31,6 +31,7 @@ func TestAKeptClusterIsReusedOnlyForTheSameContents(t *testing.T) {
 		"another manager":         {func(b *bench) { b.options.manager = "other" }, true},
 		"another scale":           {func(b *bench) { b.shape = scaled(0.5) }, false},
 		"other release records":   {func(b *bench) { b.shape.ReleaseBytes++ }, false},
+		"ordinary workloads":      {func(b *bench) { b.shape.Ordinary = true }, false},
 		"another Kubernetes":      {func(b *bench) { b.binaries.Kubernetes = "1.30.0" }, false},
 		"another chart":           {func(b *bench) { b.options.chart = chartWith("workers: 2") }, false},
 		"other arguments of Helm": {func(b *bench) { b.options.helm = []string{"--set=workers=2"} }, false},

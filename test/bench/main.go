@@ -30,6 +30,7 @@ type options struct {
 	json        string
 	keep        bool
 	growth      bool
+	ordinary    bool
 	sample      int
 	helm        []string
 	peer        string
@@ -49,6 +50,8 @@ func parseOptions(arguments []string) (options, error) {
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.Float64Var(&o.scale, "scale", 0.02,
 		"The size of the cluster, as a multiple of shape S: 200 namespaces, 2,300 Deployments, 10,000 Secrets and ConfigMaps.")
+	flags.BoolVar(&o.ordinary, "ordinary", false,
+		"Give each Deployment three Pods of an ordinary size, ten old ReplicaSets and five sources.")
 	flags.IntVar(&o.release, "release-bytes", 0,
 		"How large the release records of Helm are. By default 50 KiB, divided by the scale if that is above 1.")
 	flags.StringVar(&o.clusters, "clusters", "",
@@ -97,11 +100,15 @@ func (o options) check() error {
 		}
 	}
 	choosesPhases := o.growth || len(o.phases) > 0
+	capacity := maxWorkloads
+	if o.ordinary {
+		capacity /= ordinaryReplicas
+	}
 	switch {
 	case o.scale <= 0, o.repeat < 1, o.rounds < 1, o.sample < 1, o.idle <= 0, o.release < 0:
 		return errors.New("-scale, -repeat, -rounds, -sample, -idle and -release-bytes must be positive")
-	case scaled(o.scale).Workloads() > maxWorkloads:
-		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale", maxWorkloads)
+	case scaled(o.scale).Workloads() > capacity:
+		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale", capacity)
 	case o.against != "" && choosesPhases:
 		return errors.New("-against has phases of its own: leave out -phases and -growth")
 	case o.baseline != "" && !o.growth:
@@ -175,6 +182,7 @@ func runPhases(ctx context.Context, o options, phases []phase, defaults bool, ou
 	ctrllog.SetLogger(logr.Discard())
 	shape := scaled(o.scale)
 	shape.ReleaseBytes = cmp.Or(o.release, shape.ReleaseBytes)
+	shape.Ordinary = o.ordinary
 	progress := &progress{out: out, began: time.Now()}
 	defer progress.repeatEvery(progressInterval)()
 	b := &bench{options: o, shape: shape, out: progress, report: newReport(shape, strings.TrimSpace(string(version)))}

@@ -52,6 +52,8 @@ type Shape struct {
 	Waiting int `json:"waiting"`
 	// ReleaseBytes is how large each release record of Helm is.
 	ReleaseBytes int `json:"releaseBytes"`
+	// Ordinary gives each workload several Pods of an ordinary size, old ReplicaSets and more sources, in place of one tiny Pod.
+	Ordinary bool `json:"ordinary,omitempty"`
 }
 
 // scaled is shape S times a factor, with at least one of everything. The release records of a larger cluster together take as much as
@@ -74,7 +76,12 @@ func scaled(factor float64) Shape {
 func (s Shape) Workloads() int { return s.Namespaces*workloadsPerNamespace + s.Sharers }
 
 // Sources counts the consumed sources.
-func (s Shape) Sources() int { return 2*s.Namespaces*workloadsPerNamespace + 1 }
+func (s Shape) Sources() int {
+	if s.Ordinary {
+		return ordinarySources*s.Workloads() - s.Sharers + 1
+	}
+	return 2*s.Namespaces*workloadsPerNamespace + 1
+}
 
 // app names the workload of an index, and its own Secret and ConfigMap. Neighbours in the index are in different
 // namespaces.
@@ -116,12 +123,26 @@ func (s Shape) sourceObjects() []client.Object {
 		key := s.app(i)
 		objects = append(objects, secret(key.Namespace, key.Name, 1), configMap(key.Namespace, key.Name, 1))
 	}
+	if s.Ordinary {
+		for _, workload := range s.tinyWorkloads() {
+			objects = append(objects, makeOrdinary(workload)...)
+		}
+	}
 	return objects
 }
 
 // workloads returns the Deployments.
-func (s Shape) workloads() []client.Object {
-	var objects []client.Object
+func (s Shape) workloads() (objects []client.Object) {
+	for _, workload := range s.tinyWorkloads() {
+		if s.Ordinary {
+			makeOrdinary(workload)
+		}
+		objects = append(objects, workload)
+	}
+	return objects
+}
+
+func (s Shape) tinyWorkloads() (objects []*appsv1.Deployment) {
 	for i := range s.Namespaces * workloadsPerNamespace {
 		key := s.app(i)
 		objects = append(objects, deployment(key, fixture.FromSecret(key.Name), fromConfigMap(key.Name)))
