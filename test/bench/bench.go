@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -53,6 +54,8 @@ type bench struct {
 	watcher  *watcher
 	// replaced is set once KICK has stopped for good and another tool restarts the workloads.
 	replaced bool
+	// launching blocks the start of KICK's container while it is locked.
+	launching sync.Mutex
 }
 
 // start boots a loaded cluster. KICK is installed and stopped, so the first phase shows a first start.
@@ -93,8 +96,12 @@ func (b *bench) boot(ctx context.Context, parent, data string) error {
 	}
 	b.bed, err = testbed.Start(ctx, testbed.Options{
 		Dir: dir, EtcdData: data, Binaries: b.binaries, Nodes: nodes, CertManager: true, Out: b.out,
-		Images:  map[string]string{image: b.options.manager},
-		PodHook: func(_ *corev1.Pod, _ string, launch *testbed.PodLaunch) { maps.Copy(launch.Env, b.options.environment) },
+		Images: map[string]string{image: b.options.manager},
+		PodHook: func(_ *corev1.Pod, _ string, launch *testbed.PodLaunch) {
+			b.launching.Lock()
+			defer b.launching.Unlock()
+			maps.Copy(launch.Env, b.options.environment)
+		},
 	})
 	if err != nil {
 		return err

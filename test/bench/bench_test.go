@@ -23,7 +23,7 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 	}
 	// The release records are large, so caching their contents would show.
 	o, err := parseOptions([]string{
-		"-scale=0.01", "-repeat=4", "-idle=5s", "-release-bytes=500000", "-phases=" + everyPhaseBut("big-secret", "peer"),
+		"-scale=0.01", "-repeat=4", "-idle=5s", "-release-bytes=500000", "-phases=" + everyPhaseBut("big-secret", "peer", widePhase),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -72,6 +72,30 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 	grown := slices.IndexFunc(report.Rows, func(r *Row) bool { return r.Measure == growthAfterStart })
 	if grown < 0 || report.Rows[grown].Measured > 10 {
 		t.Errorf("memory grows with Secrets that nobody consumes, or was not measured: row %d", grown)
+	}
+}
+
+func TestWideWorkloadsRestartOnceForAChange(t *testing.T) {
+	o, err := parseOptions([]string{"-phases=wide", "-wide=daemonsets:2x5,deployments:2x5"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var progress strings.Builder
+	report, err := measure(t.Context(), o, &progress, &progress)
+	t.Log(progress.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, size := range o.wide {
+		for step, restarts := range map[string]int{"first start": 0, "change": 2, "unready, first start": 0, "unready, change": 2} {
+			traffic := report.Traffic[size.String()+", "+step]
+			if traffic["patch "+size.resource] != restarts || traffic["list pods"] < size.workloads {
+				t.Errorf("%s, %s: want %d restarts and a list of Pods for each workload, got %s", size, step, restarts, traffic)
+			}
+			if got := traffic.readsOf("nodes"); got > nodeReadsPerRestart*size.workloads {
+				t.Errorf("%s, %s: %d reads of nodes", size, step, got)
+			}
+		}
 	}
 }
 

@@ -38,6 +38,20 @@ func peakMebibytes(shape Shape) float64 {
 	return peakMebibytesOfS + (peakMebibytesOfTenS-peakMebibytesOfS)*beyond/9
 }
 
+// The targets for wide workloads, with the defaults.
+const (
+	peakMebibytesOfThousandNodes = 256
+	peakMebibytesOfWide          = 410
+	nodeReadsPerRestart          = 100
+)
+
+func widePeakMebibytes(size wideSize) float64 {
+	if size == defaultWideSizes[0] {
+		return peakMebibytesOfThousandNodes
+	}
+	return peakMebibytesOfWide
+}
+
 // adoptionWrites scales the budget of shape S: each workload takes two writes, and the namespaces share the rest.
 func adoptionWrites(shape Shape) float64 {
 	rest := adoptionWritesOfS - 2*scaled(1).Workloads()

@@ -17,6 +17,9 @@ type ControlPlane map[string]time.Duration
 func (b *bench) controlPlane(before ControlPlane) (ControlPlane, error) {
 	used := ControlPlane{}
 	for _, component := range b.bed.Components() {
+		if !component.Running() {
+			continue
+		}
 		usage, err := usageOf(component.PID())
 		if err != nil {
 			return nil, fmt.Errorf("measure %s: %w", component.Name(), err)

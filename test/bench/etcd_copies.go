@@ -30,6 +30,11 @@ func originalOf(stored []entry, name string) original {
 	return o
 }
 
+// replace returns a copy in which a text is replaced by another of the same length.
+func (e entry) replace(from, to string) entry {
+	return entry{Key: bytes.ReplaceAll(e.Key, []byte(from), []byte(to)), Value: bytes.ReplaceAll(e.Value, []byte(from), []byte(to))}
+}
+
 // copy returns the objects under another name and with other UIDs. The Pods of successive copies take turns on the nodes.
 func (o original) copy(number int, name string) []entry {
 	pairs := []string{o.name, name}

@@ -24,6 +24,7 @@ type options struct {
 	scale       float64
 	release     int
 	phases      []string
+	wide        []wideSize
 	repeat      int
 	rounds      int
 	idle        time.Duration
@@ -72,6 +73,12 @@ func parseOptions(arguments []string) (options, error) {
 			o.phases = append(o.phases, strings.FieldsFunc(text, func(r rune) bool { return r == ',' })...)
 			return nil
 		})
+	o.wide = defaultWideSizes
+	flags.Func("wide", fmt.Sprintf("The clusters of the phase wide, as KIND:WORKLOADSxPODS, separated by commas. By default %v.", o.wide),
+		func(text string) (err error) {
+			o.wide, err = parseWideSizes(text)
+			return err
+		})
 	flags.IntVar(&o.repeat, "repeat", 100, "How often a single change is measured.")
 	flags.DurationVar(&o.idle, "idle", 5*time.Minute, "How long the idle phase lasts.")
 	flags.StringVar(&o.json, "json", "", "A file to write all measurements to.")
@@ -111,6 +118,8 @@ func (o options) check() error {
 		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale", capacity)
 	case o.against != "" && choosesPhases:
 		return errors.New("-against has phases of its own: leave out -phases and -growth")
+	case slices.Contains(o.phases, widePhase) && len(o.phases) > 1:
+		return errors.New("the phase wide has clusters of its own: leave out the other phases")
 	case o.baseline != "" && !o.growth:
 		return errors.New("-baseline needs -growth")
 	}
@@ -186,6 +195,10 @@ func runPhases(ctx context.Context, o options, phases []phase, defaults bool, ou
 	progress := &progress{out: out, began: time.Now()}
 	defer progress.repeatEvery(progressInterval)()
 	b := &bench{options: o, shape: shape, out: progress, report: newReport(shape, strings.TrimSpace(string(version)))}
+	if slices.Contains(o.phases, widePhase) {
+		b.report.Shape = Shape{}
+		return b.report, wide(ctx, b)
+	}
 	ctx, stopWatches := context.WithCancel(ctx)
 	defer func() {
 		stopWatches()

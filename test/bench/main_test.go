@@ -10,3 +10,13 @@ func TestAnUnknownPhaseIsRefused(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 }
+
+func TestInvalidOptionsOfThePhaseWideAreRefused(t *testing.T) {
+	for _, argument := range []string{
+		"-phases=wide,change", "-wide=", "-wide=12x1000", "-wide=jobs:1x1", "-wide=daemonsets:0x1", "-wide=deployments:1x100000",
+	} {
+		if _, err := parseOptions([]string{argument}); err == nil {
+			t.Errorf("%s is accepted", argument)
+		}
+	}
+}

@@ -29,6 +29,10 @@ func (m *manager) scale(ctx context.Context, replicas int) error {
 	if err := m.k8s.patch(ctx, kick, `{"spec":{"replicas":%d}}`, replicas); err != nil {
 		return err
 	}
+	return m.awaitProcesses(ctx, replicas)
+}
+
+func (m *manager) awaitProcesses(ctx context.Context, replicas int) error {
 	return poll(ctx, 20*time.Millisecond, fmt.Sprintf("KICK to have %d processes", replicas), func() (bool, error) {
 		running, err := m.bed.Pods(kickNamespace, kickSelector)
 		return len(running) == replicas, err

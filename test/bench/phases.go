@@ -40,6 +40,8 @@ var phases = []phase{
 	// These phases stop KICK for good.
 	{name: "reference", run: comparison},
 	{name: "peer", optional: true, run: peers},
+	// This phase runs alone, on clusters of its own.
+	{name: widePhase, optional: true, run: wide},
 }
 
 // chosen returns the phases of these names, or the usual ones for none. Adoption always runs, because the other phases depend on it.

@@ -88,8 +88,11 @@ func latenciesOf(values []time.Duration) Latencies {
 
 // Markdown writes the table.
 func (r *Report) Markdown(out io.Writer) {
-	fmt.Fprintf(out, "\nKICK %s on %d workloads in %d namespaces\n\n", r.Version, r.Shape.Workloads(), r.Shape.Namespaces+1)
-	fmt.Fprintln(out, "| phase | measure | target | measured | met |")
+	fmt.Fprintf(out, "\nKICK %s", r.Version)
+	if r.Shape.Workloads() > 0 {
+		fmt.Fprintf(out, " on %d workloads in %d namespaces", r.Shape.Workloads(), r.Shape.Namespaces+1)
+	}
+	fmt.Fprintln(out, "\n\n| phase | measure | target | measured | met |")
 	fmt.Fprintln(out, "|---|---|---|---|---|")
 	for _, row := range r.Rows {
 		target := ""

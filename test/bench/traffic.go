@@ -87,6 +87,11 @@ func (t Traffic) SourceReads() int {
 	})
 }
 
+// readsOf counts the gets and lists of one kind, including those that failed.
+func (t Traffic) readsOf(kind string) int {
+	return t.sum(func(verb, resource string) bool { return reads(verb) && strings.HasPrefix(resource, kind) })
+}
+
 // of counts the writes of one kind, and of its status.
 func (t Traffic) of(kind string) int {
 	return t.sum(func(verb, resource string) bool {

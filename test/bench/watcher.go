@@ -54,7 +54,8 @@ func watchCluster(ctx context.Context, config *rest.Config) (*watcher, error) {
 		return nil, fmt.Errorf("watch the cluster: %w", err)
 	}
 	for object, handler := range map[client.Object]toolscache.ResourceEventHandlerFuncs{
-		&appsv1.Deployment{}:    {AddFunc: s.deployment, UpdateFunc: func(_, o any) { s.deployment(o) }},
+		&appsv1.Deployment{}:    {AddFunc: s.workload, UpdateFunc: func(_, o any) { s.workload(o) }},
+		&appsv1.DaemonSet{}:     {AddFunc: s.workload, UpdateFunc: func(_, o any) { s.workload(o) }},
 		&v1alpha1.KickRequest{}: {AddFunc: s.request, UpdateFunc: func(_, o any) { s.request(o) }},
 	} {
 		informer, err := watches.GetInformer(ctx, object, cache.BlockUntilSynced(false))
@@ -72,9 +73,9 @@ func watchCluster(ctx context.Context, config *rest.Config) (*watcher, error) {
 	return s, nil
 }
 
-func (w *watcher) deployment(object any) {
+func (w *watcher) workload(object any) {
 	now := time.Now()
-	shown, ok := workload.Of(object.(*appsv1.Deployment))
+	shown, ok := workload.Of(object.(client.Object))
 	if !ok {
 		return
 	}
