@@ -76,6 +76,7 @@ func (w *wideCluster) firstStart(ctx context.Context, mark testbed.AuditMark) er
 	}
 	traffic, err := w.reportStep(ctx, step, mark, Usage{}, took)
 	w.report.add(w.title(w.size, step), "reads of nodes", float64(traffic.readsOf("nodes")), "")
+	w.reportExtraStarts(step, traffic, 1)
 	return err
 }
 
@@ -105,7 +106,16 @@ func (w *wideCluster) changeAll(ctx context.Context) error {
 	w.report.add(title, "restarts", float64(restarts), "")
 	w.report.add(title, "reads of nodes before the last patch", nodeReads, "")
 	w.report.add(title, "reads of nodes per restart", nodeReads/float64(restarts), "").atMost(nodeReadsPerRestart)
+	w.reportExtraStarts(step, traffic, 0)
 	return err
+}
+
+// reportExtraStarts shows if KICK has started again, which resets its peak memory and can keep its process ID. Each start lists the
+// ledgers once.
+func (w *wideCluster) reportExtraStarts(step string, traffic Traffic, expected int) {
+	if extra := traffic["list kickledgers"] - expected; extra > 0 {
+		w.report.add(w.title(w.size, step), "further starts of KICK, which distort this step", float64(extra), "").atMost(0)
+	}
 }
 
 // reportStep adds the rows that every step has, and compares the CPU time with that of the same step at the first size.
