@@ -64,19 +64,15 @@ func (c *Controller) usedByOldPod(ctx context.Context, key source.Key) (bool, er
 	if err != nil {
 		return false, err
 	}
-	usesSource := func(pod corev1.Pod) bool {
+	usesSource := func(pod *corev1.Pod) bool {
 		return slices.ContainsFunc(sourceref.Extract(&pod.Spec), func(r sourceref.Reference) bool { return r.Source == key.Source })
 	}
 	for _, w := range workloads {
 		if !w.RolloutState().MayHaveOldPods() {
 			continue
 		}
-		inspection := c.Resolver.Workloads.Inspect(w)
-		if err := inspection.ListPods(ctx); err != nil {
-			return false, err
-		}
-		if slices.ContainsFunc(inspection.Pods, usesSource) {
-			return true, nil
+		if used, err := c.Resolver.Workloads.Inspect(w).AnyPod(ctx, usesSource); err != nil || used {
+			return used, err
 		}
 	}
 	return false, nil

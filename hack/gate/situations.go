@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -15,6 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -86,9 +86,8 @@ func withRestartLoop(kind v1alpha1.SourceKind) func(*gate.Input) {
 
 // withRollout makes the workload an Argo Rollout with one replica.
 func withRollout(readyPods int) func(*gate.Input) {
-	ready := corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}}}
 	return func(input *gate.Input) {
-		input.Eviction = &argo.Eviction{Rollout: &argo.Rollout{}, Pods: slices.Repeat([]corev1.Pod{ready}, readyPods)}
+		input.Eviction = &argo.Eviction{Rollout: &argo.Rollout{}, Pods: slices.Repeat([]rollout.Pod{{Ready: true}}, readyPods)}
 	}
 }
 

@@ -25,6 +25,7 @@ type journal struct {
 	events []string
 	// nodeReads counts how often a node was read.
 	nodeReads int
+	podPages  podPages
 	// warnings are the events of the type Warning.
 	warnings []string
 }

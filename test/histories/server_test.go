@@ -261,6 +261,9 @@ func (c *cluster) List(ctx context.Context, list client.ObjectList, options ...c
 			list.Items = w.controllerRevisions()
 		}
 	}
+	if pods, ofPods := list.(*corev1.PodList); ofPods {
+		return c.podPages.cut(pods, wanted)
+	}
 	return nil
 }
 

@@ -68,10 +68,10 @@ func (g *Gathering) readReferenced(ctx context.Context) error {
 	if err := inspection.ListPods(ctx); err != nil {
 		return err
 	}
-	pods := freshness.WithDeclaredSources(freshness.PodsOf(inspection.Pods), g.Facts.References)
+	pods := freshness.WithDeclaredSources(inspection.Pods.Evidence, g.Facts.References)
 	for i, found := range g.Facts.Mounts {
-		own := csi.Check(found.Class, csi.Workload{Pods: inspection.Pods}, g.csiState.report)
-		pods = found.AddAsSource(pods, inspection.Pods)
+		own := csi.Check(found.Class, csi.Workload{Mounts: inspection.Pods.Mounts}, g.csiState.report)
+		pods = found.AddAsSource(pods, inspection.Pods.Mounts)
 		g.Facts.Mounts[i].MountedSince = timeutil.Earliest(found.MountedSince, own.MountedSince)
 	}
 	g.Facts.Referenced = assess.ReferencedDeployment{Name: key.Name, Pods: pods}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -64,12 +62,12 @@ func (g *Gathering) rotationsNeedPods() bool {
 // checkMounts adds the rotations to the changes, and adds each class as a source of the Pods that mount it.
 func (g *Gathering) checkMounts() {
 	m := &g.csiState
-	pods := g.inspection.Pods
+	mounts := g.inspection.Pods.Mounts
 	g.Facts.Mounts = nil
 	for _, class := range m.classes {
-		found := csi.Check(class, csiWorkload(g.Workload, pods, g.Request), m.report)
+		found := csi.Check(class, csiWorkload(g.Workload, mounts, g.Request), m.report)
 		g.Facts.Mounts = append(g.Facts.Mounts, found)
-		g.Facts.Pods = found.AddAsSource(g.Facts.Pods, pods)
+		g.Facts.Pods = found.AddAsSource(g.Facts.Pods, mounts)
 		delete(g.Facts.Changes, class.Source)
 		if !found.ChangedAt.IsZero() {
 			g.Facts.Changes[class.Source] = found.ChangedAt
@@ -77,10 +75,10 @@ func (g *Gathering) checkMounts() {
 	}
 }
 
-func csiWorkload(w *workload.Workload, pods []corev1.Pod, request *v1alpha1.KickRequestStatus) csi.Workload {
+func csiWorkload(w *workload.Workload, mounts []csi.Mount, request *v1alpha1.KickRequestStatus) csi.Workload {
 	state := w.RolloutState()
 	replacedAll := state.Complete && !state.Partitioned && !state.OnDelete
-	return csi.Workload{Pods: pods, Request: request, Stamp: w.Stamp(), RolloutComplete: replacedAll}
+	return csi.Workload{Mounts: mounts, Request: request, Stamp: w.Stamp(), RolloutComplete: replacedAll}
 }
 
 // observeSynced records the reverts of the Secrets that the driver syncs.
@@ -143,6 +141,10 @@ func (g *Gathering) sharedClass(ctx context.Context, own csi.Result, lookup *pee
 
 // setPeerRotationTime sets the time at which a rotation reached the Pods of a peer.
 func (g *Gathering) setPeerRotationTime(ctx context.Context, own csi.Result, w *workload.Workload, peer *canary.Consumer) error {
+	if workload.IsWide(w.ExpectedPods()) {
+		g.readingWidePeer.Lock()
+		defer g.readingWidePeer.Unlock()
+	}
 	inspection := g.Resolver.Workloads.Inspect(w)
 	if err := inspection.ListPods(ctx); err != nil {
 		return err
@@ -151,7 +153,7 @@ func (g *Gathering) setPeerRotationTime(ctx context.Context, own csi.Result, w *
 	if peer.Request != nil {
 		request = &peer.Request.Status
 	}
-	rotation := own.PeerRotation(csi.Check(own.Class, csiWorkload(w, inspection.Pods, request), g.csiState.report), g.Now())
+	rotation := own.PeerRotation(csi.Check(own.Class, csiWorkload(w, inspection.Pods.Mounts, request), g.csiState.report), g.Now())
 	peer.OwnChangedAt = rotation.RotatedAt
 	peer.ChangeExpected = !rotation.ExpectedUntil.IsZero()
 	if rotation.RotatedAt.IsZero() {

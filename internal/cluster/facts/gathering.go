@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"k8s.io/utils/clock"
@@ -45,6 +46,9 @@ type Gatherer struct {
 	StartedAt time.Time
 	// LeaderSince returns when this process became the leader. It is nil in the plugin.
 	LeaderSince func() time.Time
+
+	// readingWidePeer keeps the workers from each holding the Pods of the same wide canary. Its holder waits only for the API server.
+	readingWidePeer sync.Mutex
 }
 
 // Gathering collects the facts of one decision. The cached objects and the workload's Pods come first. Facts about other objects follow

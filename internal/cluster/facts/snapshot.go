@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -12,7 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/trial"
 )
 
-// cachedPodList is the list of Pods of a request that waits at the gate.
+// cachedPodList is the list of Pods of a request that waits at the gate. A wide workload has none, because a freeze would fill the
+// memory with the Pods of the whole cluster.
 type cachedPodList struct {
 	pods  []freshness.Pod
 	nodes rollout.Nodes
@@ -47,14 +49,15 @@ func (g *Gathering) readPods(ctx context.Context) error {
 // ReadSnapshot lists the Pods of the workload, reads the nodes that matter, and finds its current revision.
 func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 	g.reused = false
+	g.Facts.PodsListedAt = g.Now()
 	if err := g.inspection.ListPods(ctx); err != nil {
 		return err
 	}
 	if err := g.readRevision(ctx); err != nil {
 		return err
 	}
-	g.Facts.Pods = freshness.WithDeclaredSources(freshness.PodsOf(g.inspection.Pods), g.Facts.References)
-	g.Facts.PodSummary = rollout.SummarizePods(g.inspection.Pods, g.Facts.Revision)
+	g.Facts.Pods = freshness.WithDeclaredSources(g.inspection.Pods.Evidence, g.Facts.References)
+	g.Facts.PodSummary = rollout.SummarizePods(g.inspection.Pods.OfRollout, g.Facts.Revision)
 	g.Facts.Nodes = rollout.Nodes{}
 	if err := g.readNodes(ctx); err != nil {
 		return err
@@ -64,7 +67,13 @@ func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 }
 
 func (g *Gathering) readNodes(ctx context.Context) (err error) {
-	g.Facts.Nodes, err = g.inspection.Nodes(ctx, g.Facts.RolloutAt(g.Now()).NodesToRead(g.Request), g.Facts.Nodes)
+	for err == nil {
+		names := g.Facts.RolloutAt(g.Now()).NodesToRead(g.Request)
+		if len(names) == 0 {
+			break
+		}
+		g.Facts.Nodes, err = g.inspection.Nodes(ctx, names, g.Facts.Nodes)
+	}
 	return err
 }
 
@@ -91,7 +100,7 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 func (g *Gathering) Remember(step request.Step) {
 	g.ReconcileCache.requestOpen = g.Request != nil && !step.Status.Phase.Terminal()
 	g.ReconcileCache.podList = nil
-	if step.Status.Gate != nil && !g.gateChecksPods() {
+	if step.Status.Gate != nil && !g.gateChecksPods() && !workload.IsWide(len(g.Facts.Pods)) {
 		g.ReconcileCache.podList = &cachedPodList{
 			pods: g.Facts.Pods, nodes: g.Facts.Nodes, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes,
 		}
@@ -116,4 +125,4 @@ func (g *Gathering) RecordRestart(stamp string, now time.Time) {
 }
 
 // PodsVersion is the resourceVersion of the list of Pods, from which a watch can continue.
-func (g *Gathering) PodsVersion() string { return g.inspection.PodsVersion }
+func (g *Gathering) PodsVersion() string { return g.inspection.Pods.Version }

@@ -146,6 +146,7 @@ func (i *Inspection) EvictionProgress(ctx context.Context, now time.Time) (Evict
 		return EvictionProgress{}, err
 	}
 	current := &i.workload.object.(*Rollout).WithReplicaSets(i.replicaSets).Rollout
-	state := current.StateFromPods(i.Pods, now)
-	return EvictionProgress{State: state, Revision: current.Revision(state), Eviction: argo.Eviction{Rollout: current, Pods: i.Pods}}, nil
+	state := current.StateFromPods(i.Pods.OfRollout, now)
+	eviction := argo.Eviction{Rollout: current, Pods: i.Pods.OfRollout}
+	return EvictionProgress{State: state, Revision: current.Revision(state), Eviction: eviction}, nil
 }

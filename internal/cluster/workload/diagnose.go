@@ -19,7 +19,7 @@ import (
 
 // DiagnosisInput reads what shows why the workload's rollout does not complete.
 func (i *Inspection) DiagnosisInput(ctx context.Context, now time.Time) (input rollout.DiagnosisInput, err error) {
-	input.Pods = i.Pods
+	input.Pods = i.Pods.OfRollout
 	if input.CreateFailure, err = i.podCreateFailure(ctx); err != nil {
 		return input, err
 	}

@@ -6,12 +6,10 @@ import (
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -22,10 +20,8 @@ type Inspection struct {
 	workload          *Workload
 	replicaSets       []appsv1.ReplicaSet
 	replicaSetsListed bool
-	// PodsVersion is the resourceVersion of the last list of the workload's Pods.
-	PodsVersion string
 	// Pods are the Pods of the workload, as ListPods has found them.
-	Pods []corev1.Pod
+	Pods Pods
 }
 
 // Inspect begins an inspection.
@@ -69,67 +65,6 @@ func (i *Inspection) specUnchanged(ctx context.Context) (bool, error) {
 	return err == nil && current.GetUID() == i.workload.UID() && current.GetGeneration() == i.workload.Generation(), nil
 }
 
-// ListPods lists the Pods that belong to the workload. DiagnosisInput and EvictionProgress use that list.
-func (i *Inspection) ListPods(ctx context.Context) error {
-	var list corev1.PodList
-	if err := i.list(ctx, &list); err != nil {
-		return err
-	}
-	i.PodsVersion = list.ResourceVersion
-	i.Pods = list.Items[:0]
-	for j := range list.Items {
-		owned, err := i.owns(ctx, &list.Items[j])
-		if err != nil {
-			return err
-		}
-		if owned {
-			i.Pods = append(i.Pods, list.Items[j])
-		}
-	}
-	return nil
-}
-
-// PodsOfBudget lists the Pods that a budget selects, except terminating Pods.
-func (i *Inspection) PodsOfBudget(ctx context.Context, budget disruption.Budget) ([]disruption.Pod, error) {
-	var list corev1.PodList
-	err := i.live.List(ctx, &list, client.InNamespace(i.workload.Key.Namespace), client.MatchingLabelsSelector{Selector: budget.Selector})
-	if err != nil {
-		return nil, fmt.Errorf("list the Pods of the PodDisruptionBudget %s: %w", budget.Name, err)
-	}
-	var pods []disruption.Pod
-	for j := range list.Items {
-		own, err := i.owns(ctx, &list.Items[j])
-		if err != nil {
-			return nil, err
-		}
-		if list.Items[j].DeletionTimestamp == nil {
-			pods = append(pods, disruption.PodOf(&list.Items[j], own))
-		}
-	}
-	return pods, nil
-}
-
-// owns reports whether a Pod belongs to the workload. It lists ReplicaSets only if the name of the Pod's ReplicaSet does not
-// show the owner.
-func (i *Inspection) owns(ctx context.Context, pod *corev1.Pod) (bool, error) {
-	controller := metav1.GetControllerOfNoCopy(pod)
-	switch {
-	case controller == nil:
-		return false, nil
-	case controller.UID == i.workload.UID():
-		return true, nil
-	case !i.workload.kind.usesReplicaSets || controller.Kind != "ReplicaSet":
-		return false, nil
-	case !i.replicaSetsListed && i.workload.Key.Kind == v1alpha1.Deployment &&
-		controller.Name == i.workload.Key.Name+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]:
-		return true, nil
-	}
-	if err := i.listReplicaSets(ctx); err != nil {
-		return false, err
-	}
-	return slices.ContainsFunc(i.replicaSets, func(set appsv1.ReplicaSet) bool { return set.UID == controller.UID }), nil
-}
-
 // listReplicaSets reads the ReplicaSets that the workload controls.
 func (i *Inspection) listReplicaSets(ctx context.Context) error {
 	if i.replicaSetsListed {
@@ -147,13 +82,21 @@ func (i *Inspection) listReplicaSets(ctx context.Context) error {
 
 // list reads the objects that the workload's selector matches.
 func (i *Inspection) list(ctx context.Context, list client.ObjectList) error {
-	selector, err := metav1.LabelSelectorAsSelector(i.workload.selector)
+	selector, err := i.selector()
 	if err != nil {
-		return fmt.Errorf("parse the selector of workload %s: %w", i.workload.Key, err)
+		return err
 	}
 	err = i.live.List(ctx, list, client.InNamespace(i.workload.Key.Namespace), client.MatchingLabelsSelector{Selector: selector})
 	if err != nil {
 		return fmt.Errorf("list %T of workload %s: %w", list, i.workload.Key, err)
 	}
 	return nil
+}
+
+func (i *Inspection) selector() (labels.Selector, error) {
+	selector, err := metav1.LabelSelectorAsSelector(i.workload.selector)
+	if err != nil {
+		return nil, fmt.Errorf("parse the selector of workload %s: %w", i.workload.Key, err)
+	}
+	return selector, nil
 }

@@ -57,7 +57,7 @@ func TestReplicaSetsAreListedOnlyIfNamesDoNotShowTheOwner(t *testing.T) {
 			if err := inspection.ListPods(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if pods := inspection.Pods; len(pods) != tc.owned || lists != tc.list {
+			if pods := inspection.Pods.Evidence; len(pods) != tc.owned || lists != tc.list {
 				t.Errorf("%d Pods after %d lists of ReplicaSets, want %d after %d", len(pods), lists, tc.owned, tc.list)
 			}
 		})

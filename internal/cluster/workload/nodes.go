@@ -18,9 +18,6 @@ import (
 
 // Nodes reads nodes by name, apart from the known ones. A missing permission is no error.
 func (i *Inspection) Nodes(ctx context.Context, names []string, known rollout.Nodes) (rollout.Nodes, error) {
-	if len(names) == 0 || known.Forbidden != "" {
-		return known, nil
-	}
 	if i.namespaced {
 		return rollout.Nodes{Forbidden: "KICK is limited to some namespaces and does not read nodes"}, nil
 	}

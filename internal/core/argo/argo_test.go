@@ -14,6 +14,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
@@ -44,7 +45,7 @@ func rolloutOf(t *testing.T, changed string, sets ...int32) *argo.Rollout {
 }
 
 // podsOf makes a Pod of each letter: o is from before noon and n from noon; a capital is not ready, and x is old and shuts down.
-func podsOf(letters string) (pods []corev1.Pod) {
+func podsOf(letters string) (pods []rollout.Pod) {
 	for i, letter := range letters {
 		pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("web-", i), Labels: labels.Set{"app": "web"}}}
 		pod.CreationTimestamp = metav1.NewTime(noon)
@@ -57,7 +58,7 @@ func podsOf(letters string) (pods []corev1.Pod) {
 		if strings.ContainsRune("onx", letter) {
 			pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 		}
-		pods = append(pods, pod)
+		pods = append(pods, rollout.PodOf(&pod))
 	}
 	return pods
 }

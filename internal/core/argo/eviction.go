@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -19,7 +17,7 @@ import (
 type Eviction struct {
 	Rollout *Rollout
 	// Pods are the Pods of the Rollout, and Budgets are all PodDisruptionBudgets of its namespace.
-	Pods    []corev1.Pod
+	Pods    []rollout.Pod
 	Budgets []disruption.Budget
 }
 
@@ -47,7 +45,7 @@ func (e *Eviction) OverlappingBudgetsMessage() string {
 	for _, pod := range activePods(e.Pods) {
 		var names []string
 		for _, budget := range e.Budgets {
-			if budget.Selector.Matches(labels.Set(pod.Labels)) {
+			if budget.Selector.Matches(pod.Labels) {
 				names = append(names, budget.Name)
 			}
 		}
@@ -63,7 +61,7 @@ func (e *Eviction) OverlappingBudgetsMessage() string {
 // zeroDisruptionBudgetMessage names a budget that never allows a disruption, so that the controller would wait forever.
 func (e *Eviction) zeroDisruptionBudgetMessage() string {
 	for _, budget := range e.Budgets {
-		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
+		selected := func(pod *rollout.Pod) bool { return budget.Selector.Matches(pod.Labels) }
 		if budget.NeverAllowsDisruptions() && slices.ContainsFunc(activePods(e.Pods), selected) {
 			return textutil.JoinParts("the PodDisruptionBudget "+budget.Name+" allows no disruptions even when all Pods are ready, so "+
 				"Argo Rollouts cannot evict any", "relax the budget, or add replicas if its minAvailable is a fixed number")
@@ -78,7 +76,7 @@ func (e *Eviction) unreadyPodsMessage() string {
 	var unready []string
 	ready := int32(0)
 	for _, pod := range activePods(e.Pods) {
-		if rollout.IsPodReady(pod) {
+		if pod.Ready {
 			ready++
 		} else {
 			unready = append(unready, pod.Name)
@@ -91,14 +89,14 @@ func (e *Eviction) unreadyPodsMessage() string {
 	case len(unready) == 0:
 		return textutil.JoinParts(notEvicting, "the other Pods do not exist")
 	default:
-		return textutil.JoinParts(notEvicting, "delete the Pods that do not recover: "+textutil.JoinShort(unready), e.abortAdvice(unready))
+		return textutil.JoinParts(notEvicting, "delete the Pods that do not recover: "+textutil.JoinShort(unready), e.abortAdvice())
 	}
 }
 
 // abortAdvice is for unready Pods of an unfinished release. If their template is broken, deleting them does not help.
-func (e *Eviction) abortAdvice(unready []string) string {
-	ofRelease := func(pod *corev1.Pod) bool {
-		return pod.Labels[HashLabel] == e.Rollout.Status.CurrentPodHash && slices.Contains(unready, pod.Name)
+func (e *Eviction) abortAdvice() string {
+	ofRelease := func(pod *rollout.Pod) bool {
+		return pod.Labels[HashLabel] == e.Rollout.Status.CurrentPodHash && !pod.Ready
 	}
 	if !e.Rollout.promotable() || !slices.ContainsFunc(activePods(e.Pods), ofRelease) {
 		return ""

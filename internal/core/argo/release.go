@@ -7,11 +7,11 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
@@ -99,8 +99,8 @@ func (e *Eviction) earlierReleaseHashes(release v1alpha1.ArgoRelease, change tim
 	for _, pod := range activePods(e.Pods) {
 		hash := pod.Labels[HashLabel]
 		set := e.Rollout.replicaSet(hash)
-		createdDuringRelease := set != nil && set.CreationTimestamp.Before(&release.StartedAt) && !pod.CreationTimestamp.After(change)
-		earlier := pod.CreationTimestamp.Before(&release.StartedAt) || createdDuringRelease
+		createdDuringRelease := set != nil && set.CreationTimestamp.Before(&release.StartedAt) && !pod.CreatedAt.After(change)
+		earlier := pod.CreatedAt.Before(release.StartedAt.Time) || createdDuringRelease
 		if hash != release.PodTemplateHash && earlier {
 			hashes = append(hashes, hash)
 		}
@@ -150,11 +150,11 @@ func (e *Eviction) reuseTimes(current *appsv1.ReplicaSet) (times []time.Time) {
 	if completed := r.condition("Completed"); completed.Status == metav1.ConditionFalse {
 		times = append(times, completed.LastTransitionTime.Time)
 	}
-	own := slices.DeleteFunc(activePods(e.Pods), func(pod *corev1.Pod) bool { return pod.Labels[HashLabel] != r.Status.CurrentPodHash })
+	own := slices.DeleteFunc(activePods(e.Pods), func(pod *rollout.Pod) bool { return pod.Labels[HashLabel] != r.Status.CurrentPodHash })
 	supersedes := stable != nil && revisionOf(current) > revisionOf(stable)+1 // The condition then has the time of the superseded release.
 	if supersedes && len(own) > 0 {
-		first := slices.MinFunc(own, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
-		times = append(times, first.CreationTimestamp.Time)
+		first := slices.MinFunc(own, func(a, b *rollout.Pod) int { return a.CreatedAt.Compare(b.CreatedAt) })
+		times = append(times, first.CreatedAt)
 	}
 	return times
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 func afterNoon(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
@@ -92,7 +93,7 @@ func TestReleaseOf(t *testing.T) {
 				e.Rollout.ReplicaSets = append(e.Rollout.ReplicaSets, appsv1.ReplicaSet{ObjectMeta: meta})
 				for _, created := range set.pods {
 					meta.CreationTimestamp = metav1.NewTime(afterNoon(created))
-					e.Pods = append(e.Pods, corev1.Pod{ObjectMeta: meta})
+					e.Pods = append(e.Pods, rollout.PodOf(&corev1.Pod{ObjectMeta: meta}))
 				}
 			}
 			change := argo.Change{At: afterNoon(c.change), QuietPeriod: 5 * time.Second}

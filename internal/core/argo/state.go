@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
@@ -50,7 +49,7 @@ func (r *Rollout) State() rollout.State {
 
 // StateFromPods returns the state according to the Pods. The state is complete once no active Pod is older than restartAt, and all Pods are
 // available.
-func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State {
+func (r *Rollout) StateFromPods(pods []rollout.Pod, now time.Time) rollout.State {
 	state := r.State()
 	cutoff := parseSeconds(r.Spec.RestartAt)
 	if IsFutureRestart(r.Spec.RestartAt, now) {
@@ -62,11 +61,11 @@ func (r *Rollout) StateFromPods(pods []corev1.Pod, now time.Time) rollout.State 
 	ready := int32(0)
 	for _, pod := range activePods(pods) {
 		up := int32(0)
-		if rollout.IsPodReady(pod) {
+		if pod.Ready {
 			up = 1
 		}
 		ready += up
-		if pod.CreationTimestamp.Time.Before(cutoff) {
+		if pod.CreatedAt.Before(cutoff) {
 			old = append(old, pod.Name)
 		} else {
 			state.Progress.Updated++
@@ -149,9 +148,9 @@ func (r *Rollout) maxUnavailable() int32 {
 }
 
 // activePods returns the Pods that are neither finished nor terminating.
-func activePods(pods []corev1.Pod) (active []*corev1.Pod) {
+func activePods(pods []rollout.Pod) (active []*rollout.Pod) {
 	for i := range pods {
-		if pod := &pods[i]; pod.DeletionTimestamp == nil && !rollout.IsPodFinished(pod) {
+		if pod := &pods[i]; pod.Active() {
 			active = append(active, pod)
 		}
 	}

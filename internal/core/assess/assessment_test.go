@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -63,7 +62,7 @@ func inPhase(phase v1alpha1.Phase) func(*restarted) {
 func TestSituations(t *testing.T) {
 	overlappingBudgets := func(r *restarted) {
 		all := disruption.Budget{Selector: labels.Everything()}
-		r.facts.Eviction = &argo.Eviction{Pods: []corev1.Pod{{}}, Budgets: []disruption.Budget{all, all}}
+		r.facts.Eviction = &argo.Eviction{Pods: []rollout.Pod{{}}, Budgets: []disruption.Budget{all, all}}
 	}
 	oldPodsLeft := func(r *restarted) { r.facts.Rollout.Progress.Remaining = 1 }
 	releasing := func(r *restarted) { r.facts.Rollout.ReleaseInProgress = true }

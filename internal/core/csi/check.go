@@ -18,7 +18,7 @@ import (
 
 // Workload is the input of Check.
 type Workload struct {
-	Pods []corev1.Pod
+	Mounts []Mount
 	// Request is the status of its request, nil for none.
 	Request *v1alpha1.KickRequestStatus
 	// Stamp is the restartedAt annotation on its Pod template.
@@ -63,12 +63,13 @@ func Check(class sourceref.Reference, w Workload, report Report) Result {
 	}
 	var fresh []freshness.Pod
 	pendingRotation := requeststatus.Changes(request.Causes)[class.Source]
-	for i := range w.Pods {
-		m, mounts := mountOf(&w.Pods[i], class.Source, statuses[w.Pods[i].UID])
-		if mounts {
-			r.MountedSince = timeutil.Earliest(r.MountedSince, m.ScheduledAt)
+	for _, mount := range w.Mounts {
+		if mount.class.Source != class.Source {
+			continue
 		}
-		if !mounts || m.Terminating() { // A terminating Pod is checked by its age, since it may never rotate.
+		m := reportedMount{mount, statuses[mount.podUID]}
+		r.MountedSince = timeutil.Earliest(r.MountedSince, m.ScheduledAt)
+		if m.Terminating() { // A terminating Pod is checked by its age, since it may never rotate.
 			continue
 		}
 		if m.status != nil {
@@ -110,10 +111,12 @@ func UnverifiedMessages(results []Result) (messages []string) {
 
 // AddAsSource makes the class a source of each Pod, except for the freshOlderPods. Package freshness then finds the stale Pods, and those
 // that the rotation of an open request has yet to reach. It returns a copy.
-func (r Result) AddAsSource(pods []freshness.Pod, specs []corev1.Pod) []freshness.Pod {
+func (r Result) AddAsSource(pods []freshness.Pod, mounts []Mount) []freshness.Pod {
 	usesClass := map[string]bool{}
-	for i := range specs {
-		_, usesClass[specs[i].Name] = referenceIn(&specs[i].Spec, r.Class.Source)
+	for _, mount := range mounts {
+		if mount.class.Source == r.Class.Source {
+			usesClass[mount.Name] = true
+		}
 	}
 	for _, name := range r.freshOlderPods {
 		usesClass[name] = false
@@ -131,34 +134,34 @@ func (r Result) AddAsSource(pods []freshness.Pod, specs []corev1.Pod) []freshnes
 	return pods
 }
 
-func referenceIn(spec *corev1.PodSpec, class sourceref.Source) (sourceref.Reference, bool) {
-	classes := Classes(spec)
-	if i, found := slices.BinarySearchFunc(classes, class, sourceref.Reference.Compare); found {
-		return classes[i], true
-	}
-	return sourceref.Reference{}, false
-}
-
-// mount is one Pod's use of a class.
-type mount struct {
+// Mount is one Pod's use of a class.
+type Mount struct {
 	freshness.Pod
+	podUID       types.UID
 	class        sourceref.Reference
 	mountedTwice bool
-	// status is nil if the driver has written none for this Pod's UID.
-	status *Status
 }
 
-func mountOf(object *corev1.Pod, class sourceref.Source, status *Status) (mount, bool) {
-	pod, runs := freshness.PodOf(object)
-	reference, mounts := referenceIn(&object.Spec, class)
-	return mount{pod, reference, mountsTwice(&object.Spec, class.Name), status}, runs && mounts
+// MountsOf reads the mounts of a Pod that has not finished.
+func MountsOf(object *corev1.Pod, evidence freshness.Pod) (mounts []Mount) {
+	for _, class := range Classes(&object.Spec) {
+		mounts = append(mounts, Mount{Pod: evidence, podUID: object.UID, class: class, mountedTwice: mountsTwice(&object.Spec, class.Name)})
+	}
+	return mounts
+}
+
+// reportedMount is a mount with what the driver reports of it.
+type reportedMount struct {
+	Mount
+	// status is nil if the driver has written none for this Pod's UID.
+	status *Status
 }
 
 // check reports whether the files have changed under a container. Otherwise it may say why that is not known.
 //
 // The driver writes the files, then the status, and only then lets the first container start. So a container that started after the last
 // write has the files of that write. A write in the second of the start is the mount itself if the status is older than the Pod.
-func (m mount) check(watched bool) (stale bool, unverifiable string) {
+func (m reportedMount) check(watched bool) (stale bool, unverifiable string) {
 	started := m.startedAt()
 	switch {
 	case started.IsZero():
@@ -179,7 +182,7 @@ func (m mount) check(watched bool) (stale bool, unverifiable string) {
 }
 
 // startedAt is the earliest start among the containers that mount the class, zero for none.
-func (m mount) startedAt() (at time.Time) {
+func (m reportedMount) startedAt() (at time.Time) {
 	for _, reader := range m.class.Readers {
 		at = timeutil.Earliest(at, m.Starts[reader.Container].Current)
 	}
@@ -188,7 +191,7 @@ func (m mount) startedAt() (at time.Time) {
 
 // mismatch compares the status with its containers, and with the versions of the Pods so far. The driver recreates a deleted status
 // with the versions of that moment, which hides a rotation.
-func (m mount) mismatch(podVersions []uint64) string {
+func (m reportedMount) mismatch(podVersions []uint64) string {
 	switch started := m.startedAt(); {
 	case m.status == nil:
 		return ""
@@ -205,7 +208,7 @@ func (m mount) mismatch(podVersions []uint64) string {
 
 // hasRotation reports whether the rotation at the given time has reached the Pod. The zero time stands for no rotation. The Pod that showed
 // the rotation first may be gone, while the other Pods still have the old files.
-func (m mount) hasRotation(rotation time.Time) bool {
+func (m reportedMount) hasRotation(rotation time.Time) bool {
 	if rotation.IsZero() {
 		return true
 	}
@@ -214,7 +217,7 @@ func (m mount) hasRotation(rotation time.Time) bool {
 
 // rotationTime returns the change time for the rotation of a stale Pod. This time lies after the second in which the Pod was scheduled, so
 // that neither the age of the Pod nor the age of its revision makes the Pod count as up to date.
-func (m mount) rotationTime(w Workload, request *v1alpha1.KickRequestStatus) time.Time {
+func (m reportedMount) rotationTime(w Workload, request *v1alpha1.KickRequestStatus) time.Time {
 	earliest := m.ScheduledAt.Add(time.Second)
 	last := request.CurrentRollout
 	at := timeutil.Latest(m.status.RotatedAt, earliest)

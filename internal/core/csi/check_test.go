@@ -46,12 +46,19 @@ func rotated(pod string, versions uint64, second int) csi.Status {
 	return status
 }
 
+var vaultReference = csi.Classes(new(pod("a", 0, 1).Spec))[0]
+
 func check(w csi.Workload, statuses ...csi.Status) csi.Result {
-	return csi.Check(csi.Classes(&w.Pods[0].Spec)[0], w, csi.Report{Statuses: statuses, Watched: true})
+	return csi.Check(vaultReference, w, csi.Report{Statuses: statuses, Watched: true})
 }
 
 func workloadOf(pods ...corev1.Pod) csi.Workload {
-	return csi.Workload{Pods: pods, RolloutComplete: true}
+	w := csi.Workload{RolloutComplete: true}
+	for i := range pods {
+		evidence, _ := freshness.PodOf(&pods[i])
+		w.Mounts = append(w.Mounts, csi.MountsOf(&pods[i], evidence)...)
+	}
+	return w
 }
 
 // restartedAt gives a workload a restart that covers the rotation of a second.
@@ -73,13 +80,12 @@ func cause(second int) []v1alpha1.SourceChange {
 }
 
 // stalePods names the Pods that package freshness finds without the change, including terminating Pods.
-func stalePods(result csi.Result, objects []corev1.Pod) (names []string) {
-	for i := range objects {
-		evidence, _ := freshness.PodOf(&objects[i])
-		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: result.AddAsSource([]freshness.Pod{evidence}, objects)}, AcceptsSameSecond: true}
+func stalePods(result csi.Result, mounts []csi.Mount) (names []string) {
+	for _, mount := range mounts {
+		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: result.AddAsSource([]freshness.Pod{mount.Pod}, mounts)}, AcceptsSameSecond: true}
 		changes := freshness.Changes{vault: result.ChangedAt}
 		if results := freshness.Check(one, changes).Of(changes); len(results.NotInPods())+len(results.Terminating()) > 0 {
-			names = append(names, evidence.Name)
+			names = append(names, mount.Name)
 		}
 	}
 	return names
@@ -140,7 +146,7 @@ func TestEachPodIsCheckedAgainstItsOwnStatus(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := check(tc.w, tc.statuses...)
-			if got := stalePods(result, tc.w.Pods); !result.ChangedAt.Equal(tc.changedAt) || !slices.Equal(got, tc.stale) {
+			if got := stalePods(result, tc.w.Mounts); !result.ChangedAt.Equal(tc.changedAt) || !slices.Equal(got, tc.stale) {
 				t.Errorf("%v lack the change of %s, want %v and %s", got, result.ChangedAt, tc.stale, tc.changedAt)
 			}
 			unexpected := tc.unverifiable == "" && result.Unverifiable != ""
@@ -157,7 +163,7 @@ func TestOnlyAWatchCanCheckAClassThatIsMountedTwice(t *testing.T) {
 	if result := check(w, status); len(result.Stale) != 1 {
 		t.Errorf("with a watch: %+v", result)
 	}
-	if result := csi.Check(csi.Classes(&w.Pods[0].Spec)[0], w, csi.Report{Statuses: []csi.Status{status}}); len(result.Stale) > 0 || result.Unverifiable == "" {
+	if result := csi.Check(vaultReference, w, csi.Report{Statuses: []csi.Status{status}}); len(result.Stale) > 0 || result.Unverifiable == "" {
 		t.Errorf("without a watch: %+v", result)
 	}
 }

@@ -20,6 +20,8 @@ import (
 type Snapshot struct {
 	// Pods are all Pods of the workload that have not finished, including the terminating ones.
 	Pods []Pod
+	// PodsListedAt is when their list began, zero if unknown. All its pages show that moment, however long they take.
+	PodsListedAt time.Time
 	// Revision is the revision of the current template, nil until the workload's controller has created it.
 	Revision *rollout.Revision
 	// Nodes are those that may explain why a Pod is not ready. Package progress says which to read.

@@ -37,16 +37,6 @@ type Pod struct {
 	StableIdentity string
 }
 
-// PodsOf extracts the evidence of the Pods that have not finished.
-func PodsOf(objects []corev1.Pod) (pods []Pod) {
-	for i := range objects {
-		if pod, runs := PodOf(&objects[i]); runs {
-			pods = append(pods, pod)
-		}
-	}
-	return pods
-}
-
 // PodOf extracts the evidence of a Pod. It returns false for a Pod that has finished. Any other Pod may run containers, since the
 // kubelet reports none while it waits for a hook or an image.
 func PodOf(pod *corev1.Pod) (Pod, bool) {

@@ -45,7 +45,11 @@ func (r *Rollout) Blocker(changes freshness.ChangeResults, evictionsBlocked bool
 	if !r.State.OrderedReady && !evictionsBlocked {
 		return blocker, recheckAt
 	}
-	blocks := func(pod freshness.Pod) bool { return r.isDown(&pod) && r.isOutdated(&pod, changes) }
+	stale := stalePods(changes)
+	blocks := func(pod freshness.Pod) bool {
+		outdated := !r.isNew(&pod) || stale[pod.Name]
+		return outdated && r.isDown(&pod)
+	}
 	if i := slices.IndexFunc(r.Pods, blocks); i >= 0 {
 		blocker.Pod = r.Pods[i].Name
 	}
@@ -60,8 +64,9 @@ func (r *Rollout) cannotStart(pod *freshness.Pod) bool {
 
 // DownStalePods names the Pods that are down, and lack one of the changes.
 func (r *Rollout) DownStalePods(changes freshness.ChangeResults) (names []string) {
+	stale := stalePods(changes)
 	for i := range r.Pods {
-		if pod := &r.Pods[i]; r.isDown(pod) && isStale(pod, changes) {
+		if pod := &r.Pods[i]; r.isDown(pod) && stale[pod.Name] {
 			names = append(names, pod.Name)
 		}
 	}
@@ -92,13 +97,15 @@ func (r *Rollout) isDown(pod *freshness.Pod) bool {
 // hasFailed reports whether a Pod is down in a way that the content of a source may have caused.
 func (r *Rollout) hasFailed(pod *freshness.Pod) bool { return hasReadSources(pod) && r.isDown(pod) }
 
-// isOutdated reports whether the replacement of a Pod would have another template or newer content.
-func (r *Rollout) isOutdated(pod *freshness.Pod, changes freshness.ChangeResults) bool {
-	return !r.isNew(pod) || isStale(pod, changes)
-}
-
-func isStale(pod *freshness.Pod, changes freshness.ChangeResults) bool {
-	return changes.AnyPod(func(result freshness.PodResult) bool {
-		return result.Name == pod.Name && result.Reason == freshness.ScheduledBeforeChange
-	})
+// stalePods has the names of the Pods that lack one of the changes.
+func stalePods(changes freshness.ChangeResults) map[string]bool {
+	stale := map[string]bool{}
+	for _, change := range changes {
+		for _, pod := range change.Pods {
+			if pod.Reason == freshness.ScheduledBeforeChange {
+				stale[pod.Name] = true
+			}
+		}
+	}
+	return stale
 }

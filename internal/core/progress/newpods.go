@@ -87,6 +87,9 @@ func (r *Rollout) MayFixNewPods(stale freshness.ChangeResults) (mayFix bool, rec
 // startupTime is how long a new Pod may need to become ready. If even the fastest ready Pod needed longer than minStartupTime, the
 // application is slow, and frequent changes must not interrupt each of its rollouts.
 func (r *Rollout) startupTime() time.Duration {
+	if r.knownStartupTime > 0 {
+		return r.knownStartupTime
+	}
 	var fastest time.Duration
 	for _, pod := range r.Pods {
 		// A Pod that has crashed or lost its readiness shows the time of its recovery.
@@ -95,5 +98,6 @@ func (r *Rollout) startupTime() time.Duration {
 			fastest = min(cmp.Or(fastest, took), took)
 		}
 	}
-	return max(minStartupTime, fastest*3/2)
+	r.knownStartupTime = max(minStartupTime, fastest*3/2)
+	return r.knownStartupTime
 }

@@ -18,7 +18,7 @@ type Rollout struct {
 	freshness.Snapshot
 	// PodSummary describes the Pods while the rollout is incomplete.
 	PodSummary rollout.PodSummary
-	// Diagnosed is true once KICK has looked for the cause of a delay, in the events and in the nodes of all unready Pods.
+	// Diagnosed is true once KICK has looked for the cause of a delay, in the events and in the nodes of unready Pods.
 	Diagnosed bool
 	// Live is true for the last check before a restart.
 	Live bool
@@ -29,6 +29,9 @@ type Rollout struct {
 	// Deadline is how long the rollout may make no progress (the policy's rolloutDeadline).
 	Deadline time.Duration
 	Now      time.Time
+
+	// knownStartupTime keeps the result of startupTime, which looks at every Pod and is asked for every Pod.
+	knownStartupTime time.Duration
 }
 
 // Failed reports whether the workload's controller has given up on the current revision.

@@ -38,7 +38,7 @@ func (r *Readiness) Soak(length time.Duration) Soak {
 	}
 	last := pods[len(pods)-1]
 	soak := Soak{EndsAt: soakEnd(last.StableSince, length)}
-	if !now.Before(soak.EndsAt) {
+	if seenAt := timeutil.Earliest(now, r.rollout.PodsListedAt); !seenAt.Before(soak.EndsAt) {
 		return Soak{}
 	}
 	restartedLately := func(pod freshness.Pod) bool { return pod.Restarted && now.Before(soakEnd(pod.StableSince, length)) }
@@ -61,12 +61,16 @@ func soakEnd(stableSince time.Time, length time.Duration) time.Time {
 // podsUnderTest returns the Pods that have to stay ready, the longest stable first. An added Pod is among them only once it shows a fault,
 // or a busy autoscaler would start the soak again for ever. If only added Pods are left, the oldest is under test.
 func (r *Readiness) podsUnderTest() (pods []freshness.Pod) {
+	counts := map[*freshness.Pod]bool{}
+	for _, pod := range r.Counting {
+		counts[pod.Pod] = true
+	}
 	for _, replica := range r.replicas {
 		pod := *replica.Pod
 		switch {
 		case r.rollout.State.Partitioned && !r.rollout.isNew(&pod):
 			continue
-		case slices.ContainsFunc(r.Counting, func(counting UnreadyPod) bool { return counting.Pod == replica.Pod }):
+		case counts[replica.Pod]:
 			pod.StableSince = r.rollout.Now
 		case !replica.ready(), replica.added && !pod.Restarted && len(pods) > 0:
 			continue

@@ -52,6 +52,17 @@ func TestAPodThatHasLastedSinceItsContainerRestartedIsNotNamed(t *testing.T) {
 	}
 }
 
+func TestAListFromBeforeTheEndOfTheSoakDoesNotEndIt(t *testing.T) {
+	r := newRollout(freshness.Pod{Name: "web-a", Health: freshness.Health{StableSince: ago(70 * time.Second)}})
+	r.State.Replicas = 1
+	for listTook, pending := range map[time.Duration]bool{time.Second: false, 20 * time.Second: true} {
+		r.PodsListedAt = ago(listTook)
+		if got := r.Readiness(Restart{}).Soak(time.Minute); got.Pending() != pending {
+			t.Errorf("after a list of %s: %+v", listTook, got)
+		}
+	}
+}
+
 func soakOf(length time.Duration, restart Restart, pods ...freshness.Pod) Soak {
 	r := newRollout(pods...)
 	r.State.Replicas = int32(len(pods))

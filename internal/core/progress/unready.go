@@ -63,10 +63,11 @@ func (u UnreadyPods) Without(reason Reason) UnreadyPods {
 // ToDelete names the Pods that lack one of the changes, and that a deletion would replace. It names none while a Pod fails with the
 // changes, because an old Pod may recover, and its replacement would not.
 func (u UnreadyPods) ToDelete(changes freshness.ChangeResults) (names []string) {
+	stale := stalePods(changes)
 	for _, pod := range u.Without(NodeNotReady) {
 		switch {
 		case pod.Terminating():
-		case isStale(pod.Pod, changes):
+		case stale[pod.Name]:
 			names = append(names, pod.Name)
 		case pod.Reason == Failing:
 			return nil

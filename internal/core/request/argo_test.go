@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -29,10 +27,7 @@ func (f *fixture) asArgoRollout(restartAt string, seconds ...float64) *argo.Evic
 	f.pods = nil
 	for _, second := range seconds {
 		f.pods = append(f.pods, freshness.Pod{CreatedAt: at(second), ScheduledAt: at(second)})
-		e.Pods = append(e.Pods, corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(at(second))},
-			Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
-		})
+		e.Pods = append(e.Pods, rollout.Pod{PodOrigin: rollout.PodOrigin{CreatedAt: at(second)}, Ready: true})
 	}
 	state := e.Rollout.StateFromPods(e.Pods, f.now)
 	f.facts.Stamp = restartAt

@@ -13,7 +13,7 @@ import (
 type DiagnosisInput struct {
 	// CreateFailure is why the API server rejected a Pod of the workload, empty if it rejected none.
 	CreateFailure string
-	Pods          []corev1.Pod
+	Pods          []Pod
 	// Events are the events of the Pods.
 	Events []corev1.Event
 }
@@ -38,20 +38,20 @@ func Diagnose(input DiagnosisInput, now time.Time) string {
 
 // PodNeedingEvents returns the Pod whose events Diagnose needs, nil for none. The status of that Pod only says that its containers are
 // being created.
-func PodNeedingEvents(input DiagnosisInput, now time.Time) *corev1.Pod {
+func PodNeedingEvents(input DiagnosisInput, now time.Time) *Pod {
 	if input.CreateFailure != "" {
 		return nil
 	}
 	first, _ := input.blockingPod(now)
-	if first == nil || first.Spec.NodeName == "" || anyContainerStarted(first) {
+	if first == nil || first.node == "" || first.started {
 		return nil
 	}
 	return first
 }
 
 // blockingPod returns the newest Pod that blocks the rollout, and counts the other blocking Pods.
-func (in DiagnosisInput) blockingPod(now time.Time) (first *corev1.Pod, others int) {
-	var blocking []*corev1.Pod
+func (in DiagnosisInput) blockingPod(now time.Time) (first *Pod, others int) {
+	var blocking []*Pod
 	for i := range in.Pods {
 		if pod := &in.Pods[i]; blocksRollout(pod, now) {
 			blocking = append(blocking, pod)
@@ -64,19 +64,35 @@ func (in DiagnosisInput) blockingPod(now time.Time) (first *corev1.Pod, others i
 }
 
 // newestFirst sorts the newest Pod first, because it comes from the current template.
-func newestFirst(a, b *corev1.Pod) int {
-	return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
+func newestFirst(a, b *Pod) int {
+	return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), cmp.Compare(a.Name, b.Name))
 }
 
 // blocksRollout reports whether the Pod blocks the rollout: it is not ready, or does not terminate.
-func blocksRollout(pod *corev1.Pod, now time.Time) bool {
-	if pod.DeletionTimestamp != nil {
-		return pod.DeletionTimestamp.Time.Before(now) // Its grace period ends at the deletion timestamp.
+func blocksRollout(pod *Pod, now time.Time) bool {
+	if !pod.gracePeriodEnd.IsZero() {
+		return pod.gracePeriodEnd.Before(now)
 	}
-	return !IsPodReady(pod)
+	return !pod.Ready
 }
 
-func (in DiagnosisInput) describePod(pod *corev1.Pod) string {
+func (in DiagnosisInput) describePod(pod *Pod) string {
+	if pod.problem != "" {
+		return pod.problem
+	}
+	if event := in.lastSetupWarning(pod); event != nil {
+		return fmt.Sprintf("is waiting for its containers to be created: %s: %s", event.Reason, event.Message)
+	}
+	if claim, other := in.claimUsedOnOtherNode(pod); other != nil {
+		return fmt.Sprintf("is waiting for its containers to be created, possibly because Pod %[2]s uses the PersistentVolumeClaim "+
+			"%[1]s on node %[3]s: only one node can mount a ReadWriteOnce volume, so the Recreate strategy would help",
+			claim, other.Name, other.node)
+	}
+	return "is waiting for its containers to be created"
+}
+
+// describeProblem says why a Pod is not ready. It is empty if the Pod only shows that its containers are being created.
+func describeProblem(pod *corev1.Pod) string {
 	switch scheduled := PodCondition(pod, corev1.PodScheduled); {
 	case pod.DeletionTimestamp != nil && len(pod.Finalizers) > 0:
 		return fmt.Sprintf("is stuck terminating: it waits for the finalizer %s", pod.Finalizers[0])
@@ -92,22 +108,14 @@ func (in DiagnosisInput) describePod(pod *corev1.Pod) string {
 			return fmt.Sprintf("is not ready: container %s %s", status.Name, problem)
 		}
 	}
-	return in.describePodWithoutErrors(pod)
+	if !anyContainerStarted(pod) {
+		return ""
+	}
+	return describePodWithoutErrors(pod)
 }
 
 // describePodWithoutErrors explains why a Pod is not ready although none of its containers reports an error.
-func (in DiagnosisInput) describePodWithoutErrors(pod *corev1.Pod) string {
-	if !anyContainerStarted(pod) {
-		if event := in.lastSetupWarning(pod); event != nil {
-			return fmt.Sprintf("is waiting for its containers to be created: %s: %s", event.Reason, event.Message)
-		}
-		if claim, other := in.claimUsedOnOtherNode(pod); other != nil {
-			return fmt.Sprintf("is waiting for its containers to be created, possibly because Pod %[2]s uses the PersistentVolumeClaim "+
-				"%[1]s on node %[3]s: only one node can mount a ReadWriteOnce volume, so the Recreate strategy would help",
-				claim, other.Name, other.Spec.NodeName)
-		}
-		return "is waiting for its containers to be created"
-	}
+func describePodWithoutErrors(pod *corev1.Pod) string {
 	for i := range pod.Status.InitContainerStatuses {
 		if status := &pod.Status.InitContainerStatuses[i]; status.State.Running != nil && !isSidecar(pod, status.Name) {
 			return fmt.Sprintf("is not ready: its init container %s is still running", status.Name)
@@ -161,25 +169,15 @@ func isSidecar(pod *corev1.Pod, container string) bool {
 }
 
 // claimUsedOnOtherNode finds a Pod on another node that uses one of the given Pod's PersistentVolumeClaims.
-func (in DiagnosisInput) claimUsedOnOtherNode(pod *corev1.Pod) (claim string, other *corev1.Pod) {
-	for _, claim := range claimNames(pod) {
+func (in DiagnosisInput) claimUsedOnOtherNode(pod *Pod) (claim string, other *Pod) {
+	for _, claim := range pod.claims {
 		for i := range in.Pods {
 			other := &in.Pods[i]
-			onOtherNode := other.UID != pod.UID && other.Spec.NodeName != "" && other.Spec.NodeName != pod.Spec.NodeName
-			if onOtherNode && slices.Contains(claimNames(other), claim) {
+			onOtherNode := other.UID != pod.UID && other.node != "" && other.node != pod.node
+			if onOtherNode && slices.Contains(other.claims, claim) {
 				return claim, other
 			}
 		}
 	}
 	return "", nil
-}
-
-func claimNames(pod *corev1.Pod) []string {
-	var claims []string
-	for i := range pod.Spec.Volumes {
-		if claim := pod.Spec.Volumes[i].PersistentVolumeClaim; claim != nil {
-			claims = append(claims, claim.ClaimName)
-		}
-	}
-	return claims
 }

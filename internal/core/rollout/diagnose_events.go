@@ -15,7 +15,7 @@ import (
 var setupWarningReasons = []string{"FailedMount", "FailedAttachVolume", "FailedMapVolume", "FailedCreatePodSandBox"}
 
 // lastSetupWarning is the newest event that says why the containers of a Pod are not created.
-func (in DiagnosisInput) lastSetupWarning(pod *corev1.Pod) *corev1.Event {
+func (in DiagnosisInput) lastSetupWarning(pod *Pod) *corev1.Event {
 	return newestEvent(slices.DeleteFunc(slices.Clone(in.Events), func(event corev1.Event) bool {
 		return event.InvolvedObject.UID != pod.UID || !slices.Contains(setupWarningReasons, event.Reason)
 	}))

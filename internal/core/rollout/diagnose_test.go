@@ -146,7 +146,11 @@ func TestDiagnose(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := rollout.Diagnose(rollout.DiagnosisInput{CreateFailure: test.createFailure, Pods: test.pods, Events: test.events}, diagnosedAt)
+			input := rollout.DiagnosisInput{CreateFailure: test.createFailure, Events: test.events}
+			for i := range test.pods {
+				input.Pods = append(input.Pods, rollout.PodOf(&test.pods[i]))
+			}
+			got := rollout.Diagnose(input, diagnosedAt)
 			if got != test.want {
 				t.Errorf("got  %q\nwant %q", got, test.want)
 			}

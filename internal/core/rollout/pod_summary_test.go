@@ -55,7 +55,7 @@ func TestSummarizePods(t *testing.T) {
 		"a terminating old Pod": {podOnNode("a", oldRevision, terminating), rollout.PodSummary{ProgressedAt: noon, GracePeriodEnd: noon.Add(time.Minute)}},
 		"a terminating new Pod": {podOnNode("a", terminating), rollout.PodSummary{ProgressedAt: noon}},
 	} {
-		if diff := cmp.Diff(tc.want, rollout.SummarizePods([]corev1.Pod{tc.pod}, &rollout.Revision{Name: "log-2"})); diff != "" {
+		if diff := cmp.Diff(tc.want, rollout.SummarizePods([]rollout.Pod{rollout.PodOf(&tc.pod)}, &rollout.Revision{Name: "log-2"})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}

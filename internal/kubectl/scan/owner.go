@@ -22,6 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
@@ -36,7 +37,7 @@ type owner struct {
 	// staticRefs holds, by Pod, the references that the kubelet never refreshes while their container runs.
 	staticRefs map[string][]sourceref.Reference
 	// argoRolloutPods holds the Pods of an Argo Rollout, because only they show how far its restart has come.
-	argoRolloutPods []corev1.Pod
+	argoRolloutPods []rollout.Pod
 	// references come from a workload's template and from annotations. typos are the errors in those annotations.
 	references []sourceref.Reference
 	typos      []string
@@ -141,7 +142,7 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 	o.identities[pod.Name] = podIdentity{uid: pod.UID, version: pod.ResourceVersion}
 	o.staticRefs[pod.Name] = staticReferences(pod.Spec)
 	if o.workload != nil && o.workload.RolloutState().ProgressFromPods {
-		o.argoRolloutPods = append(o.argoRolloutPods, *pod)
+		o.argoRolloutPods = append(o.argoRolloutPods, rollout.PodOf(pod))
 	}
 }
 
