@@ -27,6 +27,8 @@ type Loop[K comparable] struct {
 	Workers int
 	// Namespace returns the namespace of a key. The namespaces share the workers.
 	Namespace func(K) string
+	// Pods returns how many Pods the reconcile of a key holds. It is nil for a controller that holds none.
+	Pods func(K) int
 	// LogValues names a key in each log line.
 	LogValues  func(K) []any
 	Reconciler reconcile.TypedReconciler[K]
@@ -62,10 +64,7 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 	b := builder.TypedControllerManagedBy[K](mgr).Named(l.Name).WithOptions(controller.TypedOptions[K]{
 		MaxConcurrentReconciles: l.Workers,
 		RateLimiter:             RateLimiter[K](),
-		NewQueue: func(name string, retries workqueue.TypedRateLimiter[K]) Queue[K] {
-			keys := priorityqueue.New(name, func(o *priorityqueue.Opts[K]) { o.RateLimiter = retries })
-			return &Prioritized[K]{PriorityQueue: &Shared[K]{PriorityQueue: keys, Workers: l.Workers, Namespace: l.Namespace}}
-		},
+		NewQueue:                l.newQueue,
 		LogConstructor: func(key *K) logr.Logger {
 			if key == nil {
 				return log
@@ -86,6 +85,15 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 		return fmt.Errorf("add the %s controller: %w", l.Name, err)
 	}
 	return nil
+}
+
+func (l Loop[K]) newQueue(name string, retries workqueue.TypedRateLimiter[K]) Queue[K] {
+	keys := priorityqueue.New(name, func(o *priorityqueue.Opts[K]) { o.RateLimiter = retries })
+	keys = &Shared[K]{PriorityQueue: keys, Workers: l.Workers, Namespace: l.Namespace}
+	if l.Pods != nil {
+		keys = &PodBound[K]{PriorityQueue: keys, Workers: l.Workers, Pods: l.Pods}
+	}
+	return &Prioritized[K]{PriorityQueue: keys}
 }
 
 // Enqueuer queues keys without a watch event.

@@ -23,7 +23,8 @@ type stateCache struct {
 
 // workloadState is the in-memory state of one workload.
 type workloadState struct {
-	// watchState comes from the watch of workloads.
+	// pods and watchState come from the watch of workloads.
+	pods          int
 	watchState    facts.WatchState
 	writes        ownWrites
 	lastReconcile reconcileState
