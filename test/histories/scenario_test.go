@@ -44,7 +44,11 @@ func newScenario(t *testing.T, kind v1alpha1.WorkloadKind, seed uint64) *scenari
 func newEmptyScenario(t *testing.T, seed uint64) *scenario {
 	c := newCluster(t, seed)
 	c.trace.Policies = []judge.Policy{{}}
-	t.Cleanup(c.askJudge)
+	askJudge := c.askJudge
+	t.Cleanup(func() {
+		askJudge()
+		askJudge = nil // Package testing keeps this function until all parallel tests have ended, and the table has thousands.
+	})
 	return &scenario{T: t, c: c}
 }
 
