@@ -1,6 +1,9 @@
 package queue
 
 import (
+	"container/list"
+	"maps"
+	"slices"
 	"sync"
 
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -25,12 +28,27 @@ type Shared[K comparable] struct {
 // namespaceShare is the state of a namespace with a running reconcile.
 type namespaceShare[K comparable] struct {
 	running int
-	aside   line[K]
+	// aside holds the keys that are set aside, in one list for each priority. positions finds a key there.
+	aside     map[int]*list.List
+	positions map[K]asideKey
+}
+
+type asideKey struct {
+	priority int
+	element  *list.Element
 }
 
 // GetWithPriority implements priorityqueue.PriorityQueue.
 func (q *Shared[K]) GetWithPriority() (key K, priority int, shutdown bool) {
-	return nextAdmitted(q.PriorityQueue, q.admit)
+	for {
+		key, priority, shutdown = q.PriorityQueue.GetWithPriority()
+		if shutdown {
+			return key, priority, true
+		}
+		if priority, admitted := q.admit(key, priority); admitted {
+			return key, priority, false
+		}
+	}
 }
 
 // admit counts a key as running, or sets it aside. A key that was aside already keeps the higher of its priorities.
@@ -38,14 +56,20 @@ func (q *Shared[K]) admit(key K, priority int) (int, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	share := q.shareOf(q.Namespace(key))
+	before, wasAside := share.positions[key]
+	if wasAside {
+		priority = max(priority, before.priority)
+	}
 	if share.running == 0 || share.running < workersPerFreeWorker*(q.Workers-q.running-1) {
-		priority = share.aside.higherPriority(key, priority)
-		share.aside.remove(key)
+		share.take(key)
 		share.running++
 		q.running++
 		return priority, true
 	}
-	share.aside.add(key, priority)
+	if !wasAside || priority != before.priority {
+		share.take(key)
+		share.setAside(key, priority)
+	}
 	q.PriorityQueue.Done(key)
 	return priority, false
 }
@@ -70,12 +94,45 @@ func (q *Shared[K]) Done(key K) {
 	share.running--
 	q.running--
 	for range 2 {
-		if next, priority, found := share.aside.first(); found {
-			share.aside.remove(next)
+		if next, priority, found := share.first(); found {
+			share.take(next)
 			q.AddWithOpts(priorityqueue.AddOpts{Priority: &priority}, next)
 		}
 	}
-	if share.running == 0 && len(share.aside.positions) == 0 {
+	if share.running == 0 && len(share.positions) == 0 {
 		delete(q.namespaces, namespace)
 	}
+}
+
+func (s *namespaceShare[K]) setAside(key K, priority int) {
+	if s.aside == nil {
+		s.aside = map[int]*list.List{}
+		s.positions = map[K]asideKey{}
+	}
+	if s.aside[priority] == nil {
+		s.aside[priority] = list.New()
+	}
+	s.positions[key] = asideKey{priority, s.aside[priority].PushBack(key)}
+}
+
+// take removes a key from those that are aside, if it is there.
+func (s *namespaceShare[K]) take(key K) {
+	position, found := s.positions[key]
+	if !found {
+		return
+	}
+	delete(s.positions, key)
+	s.aside[position.priority].Remove(position.element)
+	if s.aside[position.priority].Len() == 0 {
+		delete(s.aside, position.priority)
+	}
+}
+
+// first returns the oldest key of the highest priority among those that are aside.
+func (s *namespaceShare[K]) first() (key K, priority int, found bool) {
+	if len(s.aside) == 0 {
+		return key, 0, false
+	}
+	priority = slices.Max(slices.Collect(maps.Keys(s.aside)))
+	return s.aside[priority].Front().Value.(K), priority, true
 }

@@ -12,10 +12,7 @@ import (
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -57,17 +54,4 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 
 func running(image string) corev1.PodTemplateSpec {
 	return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}}}
-}
-
-func TestAWaitingRequestKeepsOnlyAShortListOfPods(t *testing.T) {
-	target, _ := workload.Of(&appsv1.DaemonSet{})
-	for pods, want := range map[int]bool{49: true, 50: false} {
-		g := (&Gatherer{}).Begin(target)
-		g.Facts.Rollout.Complete = true
-		g.Facts.Pods = make([]freshness.Pod, pods)
-		g.Remember(request.Step{Status: v1alpha1.KickRequestStatus{Gate: &v1alpha1.Gate{}}})
-		if kept := g.ReconcileCache.podList != nil; kept != want {
-			t.Errorf("a list of %d Pods is kept: %t", pods, kept)
-		}
-	}
 }

@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -8,8 +9,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// nodesPerBatch is how many nodes are read before NodesToRead is asked again.
-const nodesPerBatch = 16
+// nodeSample is how many nodes a decision reads, unless their answers call for more.
+const nodeSample = 16
 
 // NodesToRead names the next nodes that Readiness and PodBlockingRecreate need, none once further answers would change nothing. A rollout
 // whose Pods just start and stop needs none. The status is nil without a request.
@@ -17,48 +18,65 @@ const nodesPerBatch = 16
 // The mark of the node controller can stay on a Pod after its node is back. So the nodes of marked Pods come first, and once a node is
 // found to be down, the other marks are believed.
 func (r *Rollout) NodesToRead(status *v1alpha1.KickRequestStatus) []string {
-	var restart *v1alpha1.Rollout
-	if status != nil {
-		restart = status.CurrentRollout
+	search := r.searchNodes(cmp.Or(status, &v1alpha1.KickRequestStatus{}).CurrentRollout)
+	if !r.needsMoreNodes(search) {
+		return nil
 	}
-	foundDown := len(r.Nodes.NotReady()) > 0
-	var marked, others []string
-	var unexplained int
+	names := slices.Concat(search.marked, search.others)
+	batch := max(nodeSample, len(r.Nodes.ByName)/2) // Each call looks at every Pod.
+	return names[:min(len(names), batch)]
+}
+
+// nodeSearch is the state of the search for nodes that explain Pods.
+type nodeSearch struct {
+	// marked and others are the unread nodes of Pods with and without the mark.
+	marked, others []string
+	foundDown      bool
+	// unexplained counts the Pods whose nodes were read, and that neither those nodes nor the record of the restart can excuse.
+	unexplained int
+}
+
+func (r *Rollout) searchNodes(restart *v1alpha1.Rollout) nodeSearch {
+	search := nodeSearch{foundDown: len(r.Nodes.NotReady()) > 0}
+	var added, downBefore int
+	if restart != nil && restart.Before != nil {
+		added = int(r.State.Replicas - restart.Before.Replicas)
+		downBefore = len(restart.Before.Unready)
+	}
 	for i := range r.Pods {
 		pod := &r.Pods[i]
 		switch node, read := r.Nodes.ByName[nodeName(pod)]; {
 		case !r.mayHaveLostNode(pod) && !r.mayHaveNewNode(pod, restart) && !r.mayBlockRecreate(pod):
-		case read && r.isExplainedBy(node, pod, restart):
-		case read:
-			unexplained++
-		case pod.NodeLostAt.IsZero():
-			others = append(others, nodeName(pod))
-		case !foundDown:
-			marked = append(marked, nodeName(pod))
+		case !read && pod.NodeLostAt.IsZero():
+			search.others = append(search.others, nodeName(pod))
+		case !read && !search.foundDown:
+			search.marked = append(search.marked, nodeName(pod))
+		case !read, r.isExplainedBy(node, pod, restart):
+		case added > 0 && !r.hasFailed(pod):
+			added--
+		case downBefore > 0:
+			downBefore--
+		default:
+			search.unexplained++
 		}
 	}
-	if !r.needsMoreNodes(unexplained, restart) {
-		return nil
-	}
-	names := slices.Concat(marked, others)
-	return names[:min(len(names), nodesPerBatch)]
+	return search
 }
 
-// needsMoreNodes takes the number of Pods whose nodes were read and explain nothing.
-func (r *Rollout) needsMoreNodes(unexplained int, restart *v1alpha1.Rollout) bool {
+func (r *Rollout) needsMoreNodes(search nodeSearch) bool {
 	anyReady := slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return !pod.NotReady && !pod.Terminating() })
+	decidesGate := r.Live || len(search.marked) > 0
 	switch {
 	case r.Nodes.Forbidden != "":
 		return false
-	case r.Live && r.State.Recreates && len(r.Nodes.NotReady()) == 0:
-		return true // One dead node would leave the workload without Pods, so a sample is not enough.
+	case r.State.Recreates && decidesGate && !search.foundDown:
+		return true // One dead node would leave the workload without Pods, and one old mark would block it, so a sample is not enough.
 	case !anyReady: // No node excuses a Pod then. A few serve the record of a restart, the advice, and the check of a complete status.
 		useful := r.Live || r.Diagnosed || r.State.Complete
-		return useful && len(r.Nodes.ByName) < nodesPerBatch
-	case restart != nil && restart.Before != nil:
-		unexplained -= len(restart.Before.Unready)
+		return useful && len(r.Nodes.ByName) < nodeSample
+	default:
+		return search.unexplained < nodeSample // The restart waits for these Pods, whatever the other nodes say.
 	}
-	return unexplained < nodesPerBatch // The restart waits for these Pods, whatever the other nodes say.
 }
 
 // isExplainedBy reports whether a node may excuse its Pod.

@@ -12,7 +12,7 @@ import (
 )
 
 // onNodes makes a Pod with its own node for each letter. r is ready, and u fails its probe. d does so on a dead node. m has the mark of the
-// node controller, and s still has it although its node is back.
+// node controller, and s still has it although its node is back. p is still pulling its image.
 func onNodes(letters string) (r *Rollout, down map[string]bool) {
 	r = newRollout()
 	down = map[string]bool{}
@@ -22,6 +22,9 @@ func onNodes(letters string) (r *Rollout, down map[string]bool) {
 		pod.Node = fmt.Sprint("node-", i)
 		if strings.ContainsRune("ms", letter) {
 			pod.NodeLostAt = noon
+		}
+		if letter == 'p' {
+			pod.Health = freshness.Health{}
 		}
 		down[pod.Node] = strings.ContainsRune("dm", letter)
 		r.Pods = append(r.Pods, pod)
@@ -36,6 +39,7 @@ func TestNodesAreReadUntilFurtherAnswersWouldChangeNothing(t *testing.T) {
 	for name, tc := range map[string]struct {
 		pods                    string
 		live, recreates         bool
+		added                   int32
 		downBefore, reads, dead int
 	}{
 		"all Pods are ready":                {pods: times("r", 1000), live: true, recreates: true},
@@ -48,13 +52,15 @@ func TestNodesAreReadUntilFurtherAnswersWouldChangeNothing(t *testing.T) {
 		"none of its Pods has":              {pods: times("rrd", 40), reads: 40, dead: 40},
 		"the zone is back":                  {pods: "rss", reads: 2},
 		"behind Pods that were down before": {pods: "r" + times("u", 40) + "d", downBefore: 40, reads: 41, dead: 1},
+		"behind Pods that scaling added":    {pods: "r" + times("p", 40) + "d", added: 40, reads: 41, dead: 1},
+		"Recreate after the zone is back":   {pods: times("s", 40), recreates: true, reads: 40},
 		"Recreate with a marked Pod":        {pods: times("u", 999) + "m", live: true, recreates: true, reads: 16, dead: 1},
 		"Recreate without one":              {pods: times("u", 99) + "d", live: true, recreates: true, reads: 100, dead: 1},
 	} {
 		r, down := onNodes(tc.pods)
 		r.Live = tc.live
 		r.State.Recreates = tc.recreates
-		before := &v1alpha1.Health{Unready: make([]string, tc.downBefore)}
+		before := &v1alpha1.Health{Replicas: r.State.Replicas - tc.added, Unready: make([]string, tc.downBefore)}
 		status := &v1alpha1.KickRequestStatus{CurrentRollout: &v1alpha1.Rollout{Before: before}}
 		for names := r.NodesToRead(status); len(names) > 0; names = r.NodesToRead(status) {
 			for _, node := range names {
