@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"slices"
 	"sync"
 
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -25,13 +26,17 @@ type PodBound[K comparable] struct {
 	// Pods returns the number of Pods of a key. It must not block.
 	Pods func(K) int
 
-	mu      sync.Mutex
-	waiting line[K]
-	// turns holds the wide keys that run, or are on their way to a worker.
-	turns map[K]turn
+	mu sync.Mutex
+	// turns holds the wide keys in the order in which they left the queue. By priority, a running restart could wait for ever.
+	turns []turn[K]
 }
 
-type turn struct{ pods, priority int }
+type turn[K comparable] struct {
+	key            K
+	pods, priority int
+	// begun is true if the key runs, or is on its way to a worker.
+	begun bool
+}
 
 // GetWithPriority implements priorityqueue.PriorityQueue.
 func (q *PodBound[K]) GetWithPriority() (key K, priority int, shutdown bool) {
@@ -41,17 +46,20 @@ func (q *PodBound[K]) GetWithPriority() (key K, priority int, shutdown bool) {
 func (q *PodBound[K]) admit(key K, priority int) (int, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if own, hasTurn := q.turns[key]; hasTurn {
-		return own.priority, true
-	}
-	priority = min(priority, Normal) // A key that a worker held when its turn came is queued once more.
-	if !workload.IsWide(q.Pods(key)) {
-		q.waiting.remove(key)
+	priority = min(priority, Normal) // Timers and retries must not inherit turnPriority.
+	pods := q.Pods(key)
+	switch i := slices.IndexFunc(q.turns, func(t turn[K]) bool { return t.key == key }); {
+	case i < 0 && !workload.IsWide(pods):
 		return priority, true
+	case i < 0:
+		q.turns = append(q.turns, turn[K]{key: key, pods: pods, priority: priority})
+	case q.turns[i].begun:
+		return q.turns[i].priority, true
+	default:
+		q.turns[i].priority = max(priority, q.turns[i].priority)
 	}
-	q.waiting.add(key, priority)
 	q.PriorityQueue.Done(key)
-	q.giveTurns()
+	q.beginTurns()
 	return priority, false
 }
 
@@ -59,27 +67,22 @@ func (q *PodBound[K]) admit(key K, priority int) (int, bool) {
 func (q *PodBound[K]) Done(key K) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	delete(q.turns, key)
+	q.turns = slices.DeleteFunc(q.turns, func(t turn[K]) bool { return t.key == key })
 	q.PriorityQueue.Done(key)
-	q.giveTurns()
+	q.beginTurns()
 }
 
-// giveTurns stops at the first key that does not fit, or narrower workloads could keep passing it.
-func (q *PodBound[K]) giveTurns() {
-	if q.turns == nil {
-		q.turns = map[K]turn{}
+// beginTurns stops at the first key that does not fit, or narrower workloads could keep passing it.
+func (q *PodBound[K]) beginTurns() {
+	pods := 0
+	for i, next := range q.turns {
+		pods += next.pods
+		if fits := pods <= maxWidePods && i < q.Workers/workersPerWideWorkload; !fits && i > 0 {
+			return
+		}
+		if !next.begun {
+			q.turns[i].begun = true
+			q.AddWithOpts(priorityqueue.AddOpts{Priority: new(turnPriority)}, next.key)
+		}
 	}
-	for key, priority, found := q.waiting.first(); found && q.fits(q.Pods(key)); key, priority, found = q.waiting.first() {
-		q.waiting.remove(key)
-		q.turns[key] = turn{pods: q.Pods(key), priority: priority}
-		q.AddWithOpts(priorityqueue.AddOpts{Priority: new(turnPriority)}, key)
-	}
-}
-
-func (q *PodBound[K]) fits(pods int) bool {
-	for _, other := range q.turns {
-		pods += other.pods
-	}
-	hasRoom := pods <= maxWidePods && len(q.turns) < q.Workers/workersPerWideWorkload
-	return hasRoom || len(q.turns) == 0
 }

@@ -123,15 +123,27 @@ func TestAWorkloadWiderThanTheBoundGetsItsTurn(t *testing.T) {
 	})
 }
 
-func TestAWideWorkloadKeepsItsPriority(t *testing.T) {
+func TestAWideWorkloadKeepsItsTurnAndItsPriority(t *testing.T) {
 	withWorkers(t, func(t *testing.T, w *workers) {
 		w.add("shop", Low, 6000, 7000)
 		w.add("shop", Normal, 8000)
-		for _, want := range []reconciliation{{pods: 6000, priority: Low}, {pods: 8000, priority: Normal}, {pods: 7000, priority: Low}} {
+		for _, want := range []reconciliation{{pods: 6000, priority: Low}, {pods: 7000, priority: Low}, {pods: 8000, priority: Normal}} {
 			if got := w.running[0]; got.pods != want.pods || got.priority != want.priority {
 				t.Errorf("got %+v, want %+v", got, want)
 			}
 			w.endOldest()
+		}
+	})
+}
+
+func TestAWaitingWorkloadThatIsQueuedAgainRunsOnce(t *testing.T) {
+	withWorkers(t, func(t *testing.T, w *workers) {
+		w.add("shop", Low, 6000, 7000)
+		w.Add(sizedKey{"shop", w.added, 7000})
+		synctest.Wait()
+		w.endOldest()
+		if priority := w.running[0].priority; priority != Normal || w.endAll() != 1 {
+			t.Errorf("want one reconcile with the higher priority, got the priority %d", priority)
 		}
 	})
 }

@@ -40,12 +40,19 @@ type asideKey struct {
 
 // GetWithPriority implements priorityqueue.PriorityQueue.
 func (q *Shared[K]) GetWithPriority() (key K, priority int, shutdown bool) {
+	return nextAdmitted(q.PriorityQueue, q.admit)
+}
+
+// nextAdmitted takes keys from a queue until admit lets one run.
+func nextAdmitted[K comparable](
+	q priorityqueue.PriorityQueue[K], admit func(key K, priority int) (int, bool),
+) (key K, priority int, shutdown bool) {
 	for {
-		key, priority, shutdown = q.PriorityQueue.GetWithPriority()
+		key, priority, shutdown = q.GetWithPriority()
 		if shutdown {
 			return key, priority, true
 		}
-		if priority, admitted := q.admit(key, priority); admitted {
+		if priority, admitted := admit(key, priority); admitted {
 			return key, priority, false
 		}
 	}
