@@ -145,9 +145,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	r := &reconciliation{Controller: c, gathering: c.Gatherer.Begin(target), attempts: ptr.Deref(known.lastReconcile.attempts, attempts{})}
 	r.gathering.WatchState = known.watchState
 	r.gathering.ReconcileCache = known.lastReconcile.cache
-	defer c.state.update(key, func(state *workloadState) {
-		state.lastReconcile = newReconcileState(r.gathering.ReconcileCache, r.attempts)
-	})
+	defer func() { c.state.keep(key, newReconcileState(r.gathering.ReconcileCache, r.attempts)) }()
 	defer r.warnAboutAnnotations(known.warningChecksum)
 	if err := r.readPlace(ctx, statusOf(kickRequest)); err != nil {
 		return ctrl.Result{}, err

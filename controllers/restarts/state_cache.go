@@ -14,11 +14,16 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
+// maxKeptWidePods bounds the lists of the wide workloads that wait at the gate. A freeze could otherwise keep the Pods of every DaemonSet.
+const maxKeptWidePods = 10_000
+
 // stateCache holds the in-memory state of each workload. Every restart is recorded in its request, so a new leader can start with an empty
 // cache. The zero value is ready for use.
 type stateCache struct {
 	mu        sync.Mutex
 	workloads map[workload.Key]*workloadState
+	// keptWidePods is the sum of WidePods over all workloads.
+	keptWidePods int
 }
 
 // workloadState is the in-memory state of one workload.
@@ -80,9 +85,24 @@ func (c *stateCache) update(key workload.Key, change func(*workloadState)) {
 	change(c.workloads[key])
 }
 
+// keep stores the state of a reconcile for the next one, with its list of Pods if that fits.
+func (c *stateCache) keep(key workload.Key, last reconcileState) {
+	c.update(key, func(state *workloadState) {
+		c.keptWidePods -= state.lastReconcile.cache.WidePods()
+		if c.keptWidePods+last.cache.WidePods() > maxKeptWidePods {
+			last.cache.ForgetPods()
+		}
+		c.keptWidePods += last.cache.WidePods()
+		state.lastReconcile = last
+	})
+}
+
 func (c *stateCache) forget(key workload.Key) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if known := c.workloads[key]; known != nil {
+		c.keptWidePods -= known.lastReconcile.cache.WidePods()
+	}
 	delete(c.workloads, key)
 }
 

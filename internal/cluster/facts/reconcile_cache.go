@@ -32,6 +32,17 @@ type ReconcileCache struct {
 	requestOpen bool
 }
 
+// WidePods is the length of the cached list of Pods if the workload is wide, and otherwise zero.
+func (c *ReconcileCache) WidePods() int {
+	if c.podList == nil || !workload.IsWide(len(c.podList.pods)) {
+		return 0
+	}
+	return len(c.podList.pods)
+}
+
+// ForgetPods makes the next reconcile list the Pods again.
+func (c *ReconcileCache) ForgetPods() { c.podList = nil }
+
 // forgetNarrowerChecks drops the checks of the sources whose scope has widened since.
 func (c *ReconcileCache) forgetNarrowerChecks(current freshness.Scopes) {
 	for _, name := range current.WidenedSince(c.checkedScopes) {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"time"
 
-	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -13,8 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/trial"
 )
 
-// cachedPodList is the list of Pods of a request that waits at the gate. A wide workload has none, because a freeze would fill the
-// memory with the Pods of the whole cluster.
+// cachedPodList is the list of Pods of a request that waits at the gate.
 type cachedPodList struct {
 	pods  []freshness.Pod
 	nodes rollout.Nodes
@@ -100,7 +98,7 @@ func (g *Gathering) PodListTooOldFor(step request.Step) bool {
 func (g *Gathering) Remember(step request.Step) {
 	g.ReconcileCache.requestOpen = g.Request != nil && !step.Status.Phase.Terminal()
 	g.ReconcileCache.podList = nil
-	if step.Status.Gate != nil && !g.gateChecksPods() && !workload.IsWide(len(g.Facts.Pods)) {
+	if step.Status.Gate != nil && !g.gateChecksPods() {
 		g.ReconcileCache.podList = &cachedPodList{
 			pods: g.Facts.Pods, nodes: g.Facts.Nodes, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes,
 		}
