@@ -67,7 +67,8 @@ func TestNodesAreReadUntilFurtherAnswersWouldChangeNothing(t *testing.T) {
 				r.Nodes.ByName[node] = rollout.Node{NotReady: down[node]}
 			}
 		}
-		if reads, dead := len(r.Nodes.ByName), len(r.NotReadyNodes()); reads != tc.reads || dead != tc.dead {
+		reads := len(r.Nodes.ByName)
+		if dead := len(r.NotReadyNodes()); reads != tc.reads || dead != tc.dead {
 			t.Errorf("%s: %d reads found %d dead nodes, want %d and %d", name, reads, dead, tc.reads, tc.dead)
 		}
 	}
