@@ -22,7 +22,7 @@ var _ = Describe("A workload with more Pods than one page", func() {
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		nextSecond()
 		rewrite(ctx, source, "2")
-		blocked(ctx, v1alpha1.ReasonSuspended, web)
+		blocked(ctx, v1alpha1.ReasonPolicySuspended, web)
 
 		By("adding a page of fresh Pods before the stale one")
 		nextSecond()
