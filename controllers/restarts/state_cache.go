@@ -15,7 +15,7 @@ import (
 )
 
 // maxKeptWidePods bounds the lists of the wide workloads that wait at the gate. A freeze could otherwise keep the Pods of every DaemonSet.
-const maxKeptWidePods = 10_000
+const maxKeptWidePods = 3000
 
 // stateCache holds the in-memory state of each workload. Every restart is recorded in its request, so a new leader can start with an empty
 // cache. The zero value is ready for use.

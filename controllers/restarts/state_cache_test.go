@@ -48,9 +48,9 @@ func TestWaitingWorkloadsKeepABoundedNumberOfPods(t *testing.T) {
 			t.Errorf("the %d Pods of %s are kept: %t", pods, name, kept)
 		}
 	}
-	expectKept("logs", 5000, true)
-	expectKept("metrics", 5000, true)
-	expectKept("logs", 5000, true)
+	expectKept("logs", 1500, true)
+	expectKept("metrics", 1500, true)
+	expectKept("logs", 1500, true)
 	expectKept("wide", 50, false)
 	expectKept("small", 49, true)
 	states.forget(workload.Key{Name: "logs"})
