@@ -15,8 +15,8 @@ type WatchState struct {
 	template string
 	// templateSince is the first version that showed this template, and previousSince the first version that showed the template before.
 	templateSince, previousSince string
-	// notObservedVersion is the last version at which the workload's controller had not observed the template, empty if the watch showed
-	// none. All Pods of the template were created later.
+	// notObservedVersion is templateSince if the workload's controller had not observed the template then, and otherwise empty. A later
+	// version may be newer than a Pod: the Deployment controller creates the ReplicaSet, and then writes a status with the old generation.
 	notObservedVersion string
 	// maxProgress is how far the rollout of this generation has come, and progressedAt the local time of its last step.
 	generation   int64
@@ -37,10 +37,8 @@ func (s WatchState) Next(w *workload.Workload, now time.Time) WatchState {
 		next.templateSince = next.version
 		next.previousSince = s.templateSince
 	}
-	stillNotObserved := s.notObservedVersion == s.version
-	templatePending := newTemplate || stillNotObserved
 	switch {
-	case w.GenerationNotObserved() && templatePending:
+	case w.GenerationNotObserved() && newTemplate:
 		next.notObservedVersion = next.version
 	case s.template == next.template:
 		next.notObservedVersion = s.notObservedVersion

@@ -32,9 +32,9 @@ func TestASourceIsWrittenBeforeANotObservedTemplate(t *testing.T) {
 	}{
 		{"it was there at the start", at("100", "app:1", 4, 4), 0, 0},
 		{"it has another template", at("200", "app:2", 5, 4), 100, 200},
-		{"it was labelled before its controller has seen that", at("210", "app:2", 5, 4), 100, 210},
-		{"its controller has seen the template", at("220", "app:2", 5, 5), 100, 210},
-		{"it was scaled", at("300", "app:2", 6, 5), 100, 210},
+		{"its controller has made the ReplicaSet", at("210", "app:2", 5, 4), 100, 200},
+		{"its controller has seen the template", at("220", "app:2", 5, 5), 100, 200},
+		{"it was scaled", at("300", "app:2", 6, 5), 100, 200},
 		{"it was seen late with another template", at("400", "app:3", 7, 7), 0, 0},
 		{"it has the earlier template again", at("500", "app:2", 8, 7), 400, 500},
 	} {
