@@ -3,7 +3,6 @@ package kubectl
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/text/transform"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
@@ -194,7 +194,7 @@ func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alph
 func decodePolicy(object *unstructured.Unstructured, parsed v1alpha1.Policy, schemaErrs field.ErrorList) (v1alpha1.Policy, error) {
 	encoded, err := json.Marshal(object.Object)
 	if err == nil {
-		err = json.Unmarshal(encoded, parsed) // Unlike the unstructured converter, it names the field in its errors.
+		err = json.Unmarshal(encoded, parsed) // The API server's decoder names the field, in the same words with every Go.
 	}
 	switch {
 	case err != nil && len(schemaErrs) > 0:
