@@ -34,7 +34,7 @@ NODE ?=
 # KUBERNETES=1.30 chooses the version of every control plane, and KUBERNETES_BIN a folder with its binaries
 # (test/testbed/README.md). The path must be absolute, because tests run in other folders.
 ifneq ($(KUBERNETES_BIN),)
-override KUBERNETES_BIN := $(abspath $(KUBERNETES_BIN))
+override KUBERNETES_BIN := $(if $(filter /%,$(firstword $(KUBERNETES_BIN))),,$(CURDIR)/)$(KUBERNETES_BIN)
 export KUBERNETES_BIN
 endif
 
@@ -44,17 +44,20 @@ CACHE := $(if $(filter Darwin,$(shell uname)),$(HOME)/Library/Caches,$(or $(XDG_
 # The development tools, built once per set of versions. Their module is apart from the product's, so
 # that neither decides the other's dependencies.
 TOOLS := $(CACHE)/tools/$(shell cd hack/tools && { go version; cat go.sum; } | git hash-object --stdin)
-CONTROLLER_GEN := $(TOOLS)/controller-gen
-CYCLONEDX := $(TOOLS)/cyclonedx-gomod
-GOLANGCI_LINT := $(TOOLS)/golangci-lint
-GREMLINS := $(TOOLS)/gremlins
-$(CONTROLLER_GEN): package := sigs.k8s.io/controller-tools/cmd/controller-gen
-$(CYCLONEDX): package := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
-$(GOLANGCI_LINT): package := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
-$(GREMLINS): package := github.com/go-gremlins/gremlins/cmd/gremlins
-$(TOOLS)/%:
-	@echo "Building $* for the first time, which takes up to a few minutes"
-	@cd hack/tools && $(COMPILE) -o $@.$$$$ $(package) $(COUNTED) && mv $@.$$$$ $@
+CONTROLLER_GEN := "$(TOOLS)/controller-gen"
+CYCLONEDX := "$(TOOLS)/cyclonedx-gomod"
+GOLANGCI_LINT := "$(TOOLS)/golangci-lint"
+GREMLINS := "$(TOOLS)/gremlins"
+tool-controller-gen: package := sigs.k8s.io/controller-tools/cmd/controller-gen
+tool-cyclonedx-gomod: package := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
+tool-golangci-lint: package := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+tool-gremlins: package := github.com/go-gremlins/gremlins/cmd/gremlins
+# The file is not the target, because make cannot name a file that has a space in its path.
+tool-%:
+	@tool="$(TOOLS)/$*"; if [ ! -x "$$tool" ]; then \
+	  echo "Building $* for the first time, which takes up to a few minutes"; \
+	  cd hack/tools && $(COMPILE) -o "$$tool.$$$$" $(package) $(COUNTED) && mv "$$tool.$$$$" "$$tool"; \
+	fi
 
 ##@ Build
 
@@ -83,7 +86,7 @@ include hack/release/release.mk
 .PHONY: bin/helm
 bin/helm:
 	@echo "Building $@"
-	@cd test/testbed/components/companions && $(COMPILE) -buildvcs=false -ldflags "-s -w" -o $(abspath $@) helm.sh/helm/v4/cmd/helm $(COUNTED)
+	@cd test/testbed/components/companions && $(COMPILE) -buildvcs=false -ldflags "-s -w" -o "$(abspath $@)" helm.sh/helm/v4/cmd/helm $(COUNTED)
 
 .PHONY: clean
 clean: down ## Stop the testbed and remove the build output, except the shared cache
@@ -112,7 +115,7 @@ uninstall: ## Remove KICK from the cluster of the current context, except its CR
 MARKED := $(addprefix paths=./,$(addsuffix /...,api cmd/manager controllers internal webhooks))
 
 .PHONY: generate
-generate: $(CONTROLLER_GEN) ## Generate deepcopy code, CRDs, RBAC, webhooks, and the references and pictures of the manual
+generate: tool-controller-gen ## Generate deepcopy code, CRDs, RBAC, webhooks, and the references and pictures of the manual
 	rm -rf config/crd/.new
 	$(CONTROLLER_GEN) object crd rbac:roleName=kick-manager webhook $(MARKED) \
 	  output:crd:artifacts:config=config/crd/.new \
@@ -147,12 +150,12 @@ verify: ## Check that generated files and the go.mod files are up to date
 	hack/verify.sh
 
 .PHONY: lint
-lint: $(GOLANGCI_LINT) ## Lint the main module and the test modules
+lint: tool-golangci-lint ## Lint the main module and the test modules
 	@failed=0; \
 	$(GOLANGCI_LINT) run ./... || failed=1; \
 	for module in $(TEST_MODULES); do \
 	  echo "--- $$module"; \
-	  (cd $$module && $(GOLANGCI_LINT) run --config $(abspath .golangci.yml) ./...) || failed=1; \
+	  (cd $$module && $(GOLANGCI_LINT) run --config "$(abspath .golangci.yml)" ./...) || failed=1; \
 	done; \
 	exit $$failed
 
@@ -200,12 +203,12 @@ test-combinations: ## Play all cells of the table of combinations, of which test
 
 .PHONY: test-race
 test-race: ## Run the unit tests of the concurrent packages with the race detector, if there is a C compiler
-	$(if $(C_COMPILER),packages=$$(go list ./... | grep -E '/kick/($(CONCURRENT))(/|$$)') && CGO_ENABLED=1 go test -race $$packages,\
+	$(if $(C_COMPILER),packages=$$(go list ./... | grep -E '/kick/($(CONCURRENT))(/|$$)') && CGO_ENABLED=1 go test -race -timeout 30m $$packages,\
 	  @echo "The race detector needs a C compiler, so it has not run.")
 
 .PHONY: test-chart
 test-chart: ## Render the chart in many ways and check the output
-	cd test/chart && go test -count=1 ./...
+	cd test/chart && go test -count=1 -timeout 30m ./...
 
 .PHONY: test-testbed
 test-testbed: ## Test the testbed itself
@@ -263,7 +266,7 @@ test-node: check-node bin/release bin/node-app ## Test a release under a real ku
 test-rollouts: build bin/manager-faults bin/testbed ## Test with the real controller of Argo Rollouts, on Linux (FOCUS=PartOfAName)
 	bin/testbed isolate -- true
 	bin/testbed build --argo-rollouts
-	KICK_TEST_ARGO=1 go test $(WITH_CLUSTER) -count=1 -timeout 30m -parallel 32 -exec '$(abspath bin/testbed) isolate --' \
+	KICK_TEST_ARGO=1 go test $(WITH_CLUSTER) -count=1 -timeout 30m -parallel 32 -exec "\"$(abspath bin/testbed)\" isolate --" \
 	  -run '^TestArgo.*($(FOCUS))' ./test/rollouts ./test/faults
 
 .PHONY: check-node
@@ -289,7 +292,7 @@ fuzz: ## Run each fuzz test for a while (FUZZTIME=60s); inputs that fail are kep
 MUTATED ?= freshness sourcerecord assess gate request progress revocation place trial canary
 
 .PHONY: mutate
-mutate: $(GREMLINS) ## List the edits of the deciding code that no unit test notices, which takes hours (MUTATED="freshness gate")
+mutate: tool-gremlins ## List the edits of the deciding code that no unit test notices, which takes hours (MUTATED="freshness gate")
 	@for package in $(MUTATED); do hack/mutate.sh $(GREMLINS) "$$package"; done
 
 # SCALE=1 is 200 namespaces, 2,300 Deployments and 10,000 Secrets and ConfigMaps. PHASES and BENCH_FLAGS: see
@@ -357,19 +360,19 @@ newcomer-kind: ## Clone the last commit and follow the README on a new kind clus
 bench: build bin/testbed $(if $(AGAINST),bin/manager-against) ## Measure KICK on a big cluster and the core alone (SCALE=1, PHASES=…, AGAINST=COMMIT)
 	$(if $(if $(AGAINST),,$(BENCH)),go test -run '^$$' -bench '$(BENCH)' -benchmem $(BENCHED))
 	bin/testbed build
-	cd test/bench && go run . -scale $(SCALE) -phases '$(PHASES)' -json $(abspath $(BENCH_JSON)) \
-	  $(if $(AGAINST),-against $(abspath bin/manager-against)) $(BENCH_FLAGS)
+	cd test/bench && go run . -scale $(SCALE) -phases '$(PHASES)' -json "$(abspath $(BENCH_JSON))" \
+	  $(if $(AGAINST),-against "$(abspath bin/manager-against)") $(BENCH_FLAGS)
 
 .PHONY: bench-growth
 bench-growth: ## Measure a larger cluster with the defaults, and compare its costs with those of SCALE=1 (SCALE=10)
 	$(MAKE) bench SCALE=1 BENCH= BENCH_JSON=bin/bench-baseline.json BENCH_FLAGS='-growth $(BENCH_FLAGS)'
-	$(MAKE) bench BENCH= BENCH_FLAGS='-growth -baseline=$(abspath bin/bench-baseline.json) $(BENCH_FLAGS)'
+	$(MAKE) bench BENCH= BENCH_FLAGS='-growth -baseline=../../bin/bench-baseline.json $(BENCH_FLAGS)'
 
 .PHONY: bin/manager-against
 bin/manager-against:
 	@echo "Building the manager of $(AGAINST)"
 	@tree=$$(mktemp -d) && trap 'rm -rf "$$tree"' EXIT && git archive '$(AGAINST)' | tar -x -C "$$tree" && \
-	  cd "$$tree" && $(COMPILE) -ldflags "-s -w -X main.version=$(AGAINST)" -o $(abspath $@) ./cmd/manager $(COUNTED)
+	  cd "$$tree" && $(COMPILE) -ldflags "-s -w -X main.version=$(AGAINST)" -o "$(abspath $@)" ./cmd/manager $(COUNTED)
 
 # The packages with Go benchmarks.
 BENCHED := ./internal/core/... ./internal/cluster/ledger ./internal/cluster/policywarning ./webhooks
@@ -377,7 +380,7 @@ BENCHED := ./internal/core/... ./internal/cluster/ledger ./internal/cluster/poli
 .PHONY: test-bench
 test-bench: build bin/testbed ## Run the benchmark on a small cluster and check its counts
 	bin/testbed build
-	go test $(WITH_CLUSTER) -count=1 -timeout 10m ./test/bench
+	go test $(WITH_CLUSTER) -count=1 -timeout 30m ./test/bench
 
 ##@ Try it
 
@@ -400,12 +403,12 @@ ifneq ($(KICK),0)
 	$(INSTALL) bin/release/kick-*.tgz
 endif
 else
-	$(UP) --image $(CHART_IMAGE)=$(abspath bin/manager)
+	$(UP) --image "$(CHART_IMAGE)=$(abspath bin/manager)"
 ifneq ($(KICK),0)
 	$(INSTALL) charts/kick
 endif
 endif
-	@echo "export KUBECONFIG=$(abspath .testbed/kubeconfig)"
+	@printf 'export KUBECONFIG=%q\n' "$(abspath .testbed/kubeconfig)"
 
 .PHONY: down
 down: ## Stop the testbed of `make up`

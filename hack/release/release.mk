@@ -12,7 +12,7 @@ TRIAL = $(RELEASE) -trial -platforms linux/$$(go env GOARCH) -helm bin/helm
 need = command -v $(1) >/dev/null || { echo "make $@ needs $(1): install $(2)" >&2; exit 1; }
 
 .PHONY: release
-release: $(CYCLONEDX) bin/helm ## Build a release into dist/ (VERSION=…, PLATFORMS=linux/amd64,…, REPOSITORY=OWNER/NAME, IMAGE=…)
+release: tool-cyclonedx-gomod bin/helm ## Build a release into dist/ (VERSION=…, PLATFORMS=linux/amd64,…, REPOSITORY=OWNER/NAME, IMAGE=…)
 	$(RELEASE) $(ADDRESSES) -platforms '$(PLATFORMS)' -helm bin/helm -cyclonedx $(CYCLONEDX) -out '$(DIST)'
 
 .PHONY: publish
