@@ -171,7 +171,7 @@ test: ## Run the quick tests, before a commit
 
 .PHONY: test-more
 test-more: ## Run the other tests that every change must pass before a merge
-	$(call each_timed,test-race test-combinations test-other-specs test-side-by-side)
+	$(call each_timed,test-race test-histories test-combinations test-other-specs test-side-by-side)
 
 each_timed = @for target in $(1); do \
 	  printf '\n--- make %s\n' "$$target"; \
@@ -194,8 +194,12 @@ test-all: test test-more test-newest test-long faults test-bench pictures newcom
 CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report|webhooks
 
 .PHONY: test-unit
-test-unit: ## Run the tests that need no cluster, with the random histories
+test-unit: ## Run the tests that need no cluster, with some random histories
 	go test -timeout 30m ./...
+
+.PHONY: test-histories
+test-histories: ## Play all random histories of the fixed seed, of which test-unit plays a fifth
+	go test -count=1 -timeout 60m ./test/histories -run '^TestPromises' -all-histories
 
 .PHONY: test-combinations
 test-combinations: ## Play all cells of the table of combinations, of which test-unit plays a sample (FOCUS=DaemonSet/4/canary)

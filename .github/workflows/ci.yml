@@ -23,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, test, race, table, specs-1, specs-2, clusters, node, newest]
+        part: [lint, test, race, histories, table, specs-1, specs-2, clusters, node, newest]
     steps:
       - uses: actions/checkout@v7
         with:

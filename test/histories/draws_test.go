@@ -14,6 +14,8 @@ import (
 // defaults holds the defaults of rapid's flags. The seed is fixed, so only a change of the code can make a run fail.
 var defaults = map[string]string{"rapid.checks": "70", "rapid.steps": "180", "rapid.seed": "1", "rapid.nofailfile": "true"}
 
+var allHistories = flag.Bool("all-histories", false, "play all random histories of the fixed seed, instead of the first fifth")
+
 func usesDefaults() bool {
 	for name, value := range defaults {
 		if flag.Lookup(name).Value.String() != value {
@@ -28,8 +30,12 @@ func TestMain(m *testing.M) {
 		must(name, flag.Set(name, value))
 	}
 	flag.Parse()
-	if testing.Short() && usesDefaults() {
+	switch {
+	case *allHistories, !usesDefaults():
+	case testing.Short():
 		must("rapid.checks", flag.Set("rapid.checks", "3"))
+	default:
+		must("rapid.checks", flag.Set("rapid.checks", "14"))
 	}
 	debug.SetGCPercent(800) // The heap is small, so the default collects all the time.
 	os.Exit(m.Run())
