@@ -223,8 +223,8 @@ test-versions: build bin/testbed ## Test each installation method on the oldest,
 	test/versions.sh
 
 .PHONY: test-newest
-test-newest: ## Run test-versions on the newest Kubernetes alone, which is compiled once
-	$(MAKE) test-versions VERSIONS=newest
+test-newest: bin/testbed ## Run the demo and test-core on the newest Kubernetes, which users without conda get
+	newest=$$(bin/testbed versions | awk 'NR == 1 { print $$1 }') && $(MAKE) --keep-going demo test-core KUBERNETES="$$newest"
 
 # PROCS processes share the specs. Each process runs its specs on one control plane with one KICK, and mostly waits.
 PROCS ?= 4

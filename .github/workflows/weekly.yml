@@ -28,6 +28,21 @@ jobs:
           command: make ${{ matrix.target }}
           root: ${{ matrix.target == 'newcomer' }}
 
+  # The README's two commands, as a new user may run them: with the newest Go, from a source archive, in a folder with a space.
+  newest-go:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v7
+        with:
+          go-version: stable
+          cache: false
+      - run: git archive --prefix 'my kick/' HEAD | tar -x -C "$RUNNER_TEMP"
+      - run: make -C "$RUNNER_TEMP/my kick" demo test
+
   macos:
     runs-on: macos-26
     timeout-minutes: 90
