@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/kick-dev/kick/test/testbed"
@@ -46,11 +47,25 @@ func (s state) writeEnvironment(dir string) error {
 	if s.RealNode {
 		lines = append(lines, "NODE_REGISTRY="+s.Registry)
 	}
+	for i, line := range lines {
+		name, value, _ := strings.Cut(line, "=")
+		lines[i] = name + "=" + shellWord(value)
+	}
 	content := strings.Join(lines, "\n") + "\n"
 	if err := os.WriteFile(filepath.Join(dir, "testbed.env"), []byte(content), 0o644); err != nil {
 		return fmt.Errorf("write environment: %w", err)
 	}
 	return nil
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:@+,=-]*$`)
+
+// shellWord quotes a text only if a shell needs that, because make keeps the quotes.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 func readState(dir string) (*state, error) {

@@ -84,7 +84,7 @@ func startSupervisor(ctx context.Context, s *settings) error {
 	cancel := context.AfterFunc(ctx, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
 	defer cancel()
 	if relay(progress) {
-		fmt.Printf("export KUBECONFIG=%s\n", kubeconfig(s.dir))
+		fmt.Printf("export KUBECONFIG=%s\n", shellWord(kubeconfig(s.dir)))
 		return nil
 	}
 	_ = cmd.Wait()
