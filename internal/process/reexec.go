@@ -5,6 +5,7 @@ package process
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"syscall"
 )
@@ -15,9 +16,13 @@ func IsLeaderElectionLost(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "leader election lost")
 }
 
+// Linux keeps the signal that a supervisor has requested for its own death (PR_SET_PDEATHSIG) only on the first thread, so an exec from
+// another thread loses it. A lock during initialization keeps the main goroutine on the first thread.
+func init() { runtime.LockOSThread() }
+
 // Reexec executes the program again in this process, with the same arguments and environment. The kernel first ends every thread
 // and connection, so none of the previous leader's work continues. The container does not exit, which avoids the kubelet's back-off.
-// Reexec returns only on failure.
+// Call it from the main goroutine. It returns only on failure.
 func Reexec() error {
 	program, err := os.Executable()
 	if err == nil {

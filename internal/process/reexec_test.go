@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -87,10 +89,24 @@ func TestMain(m *testing.M) {
 	case "former leader":
 		_ = os.Setenv(role, "successor")
 		_, _ = fmt.Fprintln(os.Stdout, os.Getpid(), os.Args[1:])
+		offerThread()
 		_, _ = fmt.Fprintln(os.Stdout, Reexec())
 	case "successor":
 		_, _ = fmt.Fprintln(os.Stdout, os.Getpid(), os.Args[1:])
+		_, _ = io.Copy(io.Discard, os.Stdin)
 	default:
 		os.Exit(m.Run())
 	}
+}
+
+// offerThread lets another goroutine take the caller's thread for good, unless the caller is locked to it.
+func offerThread() {
+	runtime.GOMAXPROCS(1)
+	taken := make(chan struct{})
+	go func() {
+		runtime.LockOSThread()
+		close(taken)
+		select {}
+	}()
+	<-taken
 }
