@@ -20,8 +20,11 @@ var _ = Describe("A team that is new to KICK", func() {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web", envFromSecret("db"))
 		w.Annotations = map[string]string{"reloader.stakater.com/auto": "false"}
-		create(ctx, secret(namespace, "db", "1"), w, deployment(namespace, "other", envFromSecret("db")))
-		warning := ContainSubstring(`1 workload with an annotation such as reloader.stakater.com/auto: "false" (deployment/web in`)
+		listing := deployment(namespace, "listing", envFromSecret("db"))
+		listing.Annotations = map[string]string{"secret.reloader.stakater.com/reload": "tls"}
+		create(ctx, secret(namespace, "db", "1"), w, listing, deployment(namespace, "other", envFromSecret("db")))
+		warning := And(ContainSubstring(`2 workloads with an annotation such as reloader.stakater.com/auto: "false"`),
+			ContainSubstring("deployment/web in"), ContainSubstring("deployment/listing in"))
 		policy := selectAllPolicy(namespace)
 		Expect(pluginOutput(ctx, "preview", "-f", manifest(policy))).To(warning)
 		Eventually(func() error {
@@ -30,7 +33,7 @@ var _ = Describe("A team that is new to KICK", func() {
 		}).WithContext(ctx).Should(MatchError(warning))
 
 		policy.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
-		Expect(pluginOutput(ctx, "preview", "-f", manifest(policy))).NotTo(warning)
+		Expect(pluginOutput(ctx, "preview", "-f", manifest(policy))).NotTo(ContainSubstring("with an annotation such as"))
 	}, NodeTimeout(pollTimeout))
 
 	It("has an admin who may bind the restart role", func(ctx SpecContext) {

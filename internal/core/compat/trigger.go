@@ -86,6 +86,15 @@ func (t Triggers) RestartsOn(source sourceref.Source, marked bool) bool {
 	return t.Lists(source)
 }
 
+// MayLeaveOut reports whether the annotations exclude a consumed source, or ask for restarts and do not cover that source. A search counts,
+// because only the source shows whether it is marked.
+func (t Triggers) MayLeaveOut(source sourceref.Source) bool {
+	if !t.Enabled() {
+		return t.Excludes(source)
+	}
+	return !t.RestartsOn(source, false)
+}
+
 // Listed returns the Secrets and ConfigMaps that the lists name literally, and the kinds for which a pattern may match other names.
 func (t Triggers) Listed() (literal []sourceref.Source, wildcardKinds []v1alpha1.SourceKind) {
 	for _, kind := range []v1alpha1.SourceKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
