@@ -142,7 +142,7 @@ chart: bin/helm ## Generate the chart's CRDs, RBAC and webhooks from config/, an
 	} > config/manager/kick.yaml
 	{ echo '# Alert rules for Prometheus, generated from the chart by "make chart"; DO NOT EDIT.'; \
 	  bin/helm template kick charts/kick --namespace kick-system --kube-version 1.30.0 --set metrics.prometheusRule.enabled=true \
-	    --show-only templates/monitoring.yaml | sed -e '1,/^spec:/d' -e '/^$$/d' -e 's/^  //'; \
+	    --show-only templates/monitoring.yaml | sed -e '1,/^spec:/d' -e '/^$$/d' -e 's/^  //' -e 's/kick_leader{[^}]*}/kick_leader/'; \
 	} > charts/kick/files/alerts.yaml
 
 .PHONY: verify

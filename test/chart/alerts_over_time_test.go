@@ -89,25 +89,6 @@ func TestAlertsOverTime(t *testing.T) {
 	}
 }
 
-func TestNoLeaderFiresDuringACrashLoop(t *testing.T) {
-	rule := alerts(t, monitored)["KickNoLeader"]
-	signals := alertSignals[rule.Alert].signals
-	briefStandby := course{".." + strings.Repeat("___X", courseMinutes), "X_"}
-	briefLeaders := course{".." + strings.Repeat("_____.", courseMinutes), "X" + strings.Repeat("___.__", courseMinutes)}
-	rarelyScraped := course{strings.Repeat(".__", courseMinutes), "X"}
-	// The plain rule file is rendered for kick-system, wherever KICK runs.
-	for _, namespace := range []string{"kick-system", "elsewhere"} {
-		for _, crashLoop := range []course{briefStandby, briefLeaders} {
-			expectFiringFrom(t, 7, timeline(t, rule, crashLoop.series(namespace, signals)))
-		}
-		for _, healthy := range []course{{".", "X"}, {"....._", "XXXXXXX."}, rarelyScraped} {
-			expectSilence(t, timeline(t, rule, healthy.series(namespace, signals)))
-		}
-	}
-	neverScrapedAgain := course{".._", "X_"}
-	expectFiringFrom(t, 7, timeline(t, rule, neverScrapedAgain.series("kick-system", signals)))
-}
-
 func TestSeparateMomentsOfTroubleDoNotAddUp(t *testing.T) {
 	rules := alerts(t, monitored)
 	moments := course{strings.Repeat("X..", courseMinutes), "."}

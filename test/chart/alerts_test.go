@@ -40,7 +40,8 @@ func alerts(t *testing.T, values string) map[string]rulefmt.Rule {
 
 func TestAlertsUseExistingMetrics(t *testing.T) {
 	metrics := exported(t)
-	// Every Go program serves the first two, and kube-state-metrics the others.
+	// Every Go program serves the first three, and kube-state-metrics the others.
+	metrics["process_start_time_seconds"] = nil
 	metrics["go_gc_heap_live_bytes"] = nil
 	metrics["go_gc_gomemlimit_bytes"] = nil
 	metrics["kube_pod_container_status_restarts_total"] = []string{"pod", "container"}
@@ -73,16 +74,16 @@ func TestEveryAlertIsExplained(t *testing.T) {
 // replicas count as one.
 var alertCases = map[string]struct{ values, bad, good string }{
 	"KickNoLeader": {
-		bad:  `kick_leader{pod="a",namespace="k"} 0x60`,
-		good: `kick_leader{pod="a",namespace="k"} 0x60` + "\n" + `kick_leader{pod="b",namespace="k"} 1x60`,
+		bad:  `kick_leader{pod="a",namespace="kick-system"} 0x60`,
+		good: `kick_leader{pod="a",namespace="kick-system"} 0x60` + "\n" + `kick_leader{pod="b",namespace="kick-system"} 1x60`,
 	},
 	"KickNoLeader, nothing is scraped": {
-		bad:  `up{namespace="k"} 0x60`,
-		good: `kick_leader{pod="a",namespace="k"} 1x60`,
+		bad:  `up{namespace="kick-system"} 0x60`,
+		good: `kick_leader{pod="a",namespace="kick-system"} 1x60`,
 	},
 	"KickNoLeader, of one of two releases": {
-		bad:  `kick_leader{namespace="k"} 1x60` + "\n" + `kick_leader{namespace="l"} 0x60`,
-		good: `kick_leader{namespace="k"} 1x60` + "\n" + `kick_leader{namespace="l"} 1x60`,
+		bad:  `kick_leader{namespace="kick-system"} 0x60` + "\n" + `kick_leader{namespace="l"} 1x60`,
+		good: `kick_leader{namespace="kick-system"} 1x60` + "\n" + `kick_leader{namespace="l"} 0x60`,
 	},
 	"KickWebhookCertificateExpires": { // at 3600 seconds
 		bad:  `kick_webhook_certificate_expiry_timestamp_seconds{pod="a"} 1209600x60`,

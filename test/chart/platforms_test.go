@@ -241,7 +241,8 @@ func TestThePlainAlertRulesAreThoseOfTheChart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expectYAML(t, named(t, standard(monitored).mustRender(t), "PrometheusRule", "").Object["spec"], string(text))
+	ofOneRelease := strings.Replace(string(text), "kick_leader ", `kick_leader{namespace="kick-system"} `, 1)
+	expectYAML(t, named(t, standard(monitored).mustRender(t), "PrometheusRule", "").Object["spec"], ofOneRelease)
 }
 
 func TestValuesWithWhichNoPodWouldWorkAreRefused(t *testing.T) {

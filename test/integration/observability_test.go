@@ -80,6 +80,7 @@ var _ = Describe("The metrics of a running KICK", func() {
 			exported := scrapeAll(ctx)
 			g.Expect(exported).To(ContainSubstring(`version="` + strings.TrimSpace(string(version)) + `"} 1`))
 			g.Expect(regexp.MustCompile(`(?m)^kick_leader 1$`).FindAllString(exported, -1)).To(HaveLen(1))
+			g.Expect(exported).To(MatchRegexp(`(?m)^process_start_time_seconds \d`), "KickNoLeader needs it")
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(pollTimeout))
 })

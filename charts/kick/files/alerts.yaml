@@ -3,10 +3,11 @@ groups:
 - name: kick
   rules:
   - alert: KickNoLeader
-    expr: (max by (namespace) (max_over_time(kick_leader[30m])) unless on (namespace) (kick_leader == 1 and last_over_time(kick_leader[3m] offset 1m) == 1)) or label_replace(absent_over_time(kick_leader[30m]), "namespace", "kick-system", "namespace", "")
+    expr: absent(kick_leader == 1 unless time() - process_start_time_seconds < 120)
     for: 5m
     labels:
       severity: critical
+      namespace: "kick-system"
     annotations:
       summary: KICK has no leader, so no workload is restarted.
       description: Check KICK's Pods and their logs, and that Prometheus can scrape them. No change is lost, because the next leader catches up.

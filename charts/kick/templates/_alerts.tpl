@@ -3,18 +3,18 @@ docs/operations.md has a runbook for each alert. Every replica reports the same 
 The rules group by KICK's namespace, because a cluster may have two releases.
 A failed scrape ends a series at once, which would reset "for", so the rules read gauges over three minutes. Keep "for" longer than the range.
 A count under "for" takes the last value, because the maximum would join separate moments. An age restarts under a new leader, so it takes the maximum.
-A replica counts as the leader after a minute, because a replica in a crash loop can lead for a moment.
-Both halves of KickNoLeader have the same labels, because a change of labels resets "for" too. The rule selects no namespace, so that
-files/alerts.yaml works wherever KICK is installed.
+A replica counts as the leader once its process has run for two minutes, because a replica in a crash loop can lead for a moment.
+"make chart" removes the namespace from the selector of KickNoLeader, so that files/alerts.yaml works wherever KICK is installed.
 */}}
 {{- define "kick.alerts" -}}
 {{- $runbook := "https://github.com/kick-dev/kick/blob/main/docs/operations.md#" -}}
 {{- $team := "{{ $labels.workload_namespace }}" -}}
 - alert: KickNoLeader
-  expr: (max by (namespace) (max_over_time(kick_leader[30m])) unless on (namespace) (kick_leader == 1 and last_over_time(kick_leader[3m] offset 1m) == 1)) or label_replace(absent_over_time(kick_leader[30m]), "namespace", {{ include "kick.namespace" . | quote }}, "namespace", "")
+  expr: absent(kick_leader{namespace={{ include "kick.namespace" . | quote }}} == 1 unless time() - process_start_time_seconds < 120)
   for: 5m
   labels:
     severity: critical
+    namespace: {{ include "kick.namespace" . | quote }}
   annotations:
     summary: KICK has no leader, so no workload is restarted.
     description: Check KICK's Pods and their logs, and that Prometheus can scrape them. No change is lost, because the next leader catches up.
