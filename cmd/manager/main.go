@@ -58,7 +58,7 @@ func run(o options) error {
 	if err != nil {
 		return fmt.Errorf("set up the traces: %w", err)
 	}
-	defer flush()
+	defer flush(telemetry.FlushTimeout)
 	r, err := newReplica(o, traces)
 	if err != nil {
 		return err

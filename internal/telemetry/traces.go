@@ -26,8 +26,8 @@ import (
 )
 
 const (
-	// flushTimeout limits the time for sending the remaining traces at shutdown.
-	flushTimeout = 3 * time.Second
+	// FlushTimeout limits the time for sending the remaining traces at shutdown.
+	FlushTimeout = 3 * time.Second
 	// dropLogInterval is the time between two log lines about dropped traces.
 	dropLogInterval = 10 * time.Minute
 )
@@ -64,9 +64,9 @@ func ParseCollector(text string) (*url.URL, error) {
 
 // ExportTraces returns the recorder of traces and a function that sends the remaining traces. Without an endpoint both do nothing.
 // Recording never blocks: the SDK drops traces that it cannot send. The SDK reads its other settings from the environment.
-func ExportTraces(endpoint *url.URL, namespace, version string, log logr.Logger) (traces *report.Traces, flush func(), err error) {
+func ExportTraces(endpoint *url.URL, namespace, version string, log logr.Logger) (*report.Traces, func(timeout time.Duration), error) {
 	if endpoint == nil {
-		return nil, func() {}, nil
+		return nil, func(time.Duration) {}, nil
 	}
 	log = log.WithName("traces").WithValues("endpoint", endpoint.String())
 	otel.SetLogger(logr.New(redactingSink{log.WithName("sdk").GetSink()}))
@@ -81,8 +81,8 @@ func ExportTraces(endpoint *url.URL, namespace, version string, log logr.Logger)
 		return nil, nil, err
 	}
 	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(process))
-	return report.NewTraces(provider), func() {
-		ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	return report.NewTraces(provider), func(timeout time.Duration) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		if err := provider.Shutdown(ctx); err != nil {
 			log.Info("the last traces were not sent", "reason", err.Error())

@@ -52,7 +52,7 @@ func sendTraces(t *testing.T, endpoint string, log logr.Logger, count int) {
 		t.Fatal(err)
 	}
 	endRestarts(traces, count)
-	flush()
+	flush(time.Minute)
 }
 
 // endRestarts records the end of a number of restarts.
@@ -77,7 +77,7 @@ func TestWithoutAnEndpointThereAreNoTraces(t *testing.T) {
 		t.Fatalf("%v, %v", traces, err)
 	}
 	endRestarts(traces, 1)
-	flush()
+	flush(time.Minute)
 }
 
 func TestTracesSayWhichProcessSentThem(t *testing.T) {
@@ -181,6 +181,7 @@ func TestTheEnvironmentConfiguresTheSDK(t *testing.T) {
 			}
 			return path
 		}
+		t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "60000")
 		t.Setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", file("ca.crt", ours.authority))
 		t.Setenv("OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE", file("tls.crt", client.authority))
 		t.Setenv("OTEL_EXPORTER_OTLP_CLIENT_KEY", file("tls.key", client.key))

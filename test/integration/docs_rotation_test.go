@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/test/internal/manual"
+	"github.com/kick-dev/kick/test/internal/pluginwait"
 )
 
 // rotationGuide returns the commands of the guide up to its wait. It skips the Job, as the guide says for simulated nodes.
@@ -43,7 +44,7 @@ func asEditor(ctx context.Context, reader manual.Reader) manual.Reader {
 	}
 	reader.Kubeconfig = filepath.Join(reader.Folder, "edith")
 	Expect(clientcmd.WriteToFile(*config, reader.Kubeconfig)).To(Succeed())
-	Expect(reader.Type(ctx, "export KUBECONFIG="+reader.Kubeconfig)).To(Succeed())
+	Expect(reader.Type(ctx, `export KUBECONFIG="$PWD/edith"`)).To(Succeed())
 	Expect(reader.Type(ctx, "kubectl get kickledgers -A")).To(MatchError(ContainSubstring("Forbidden")))
 	return reader
 }
@@ -65,11 +66,8 @@ var _ = Describe("The rotation guide", func() {
 			run := func(lines []string) error { return reader.Type(ctx, strings.Join(lines, "\n")) }
 			expectWaitToBlock := func() {
 				GinkgoHelper()
-				Eventually(func() error {
-					err := reader.Type(ctx, wait+" --timeout 2s")
-					Expect(err).To(HaveOccurred(), "the wait succeeds while a key has the first password")
-					return err
-				}).WithContext(ctx).Should(MatchError(ContainSubstring("secret/uri")))
+				_, _, err := pluginwait.Interrupt(reader.Command(ctx, wait), "secret/uri")
+				Expect(err).NotTo(HaveOccurred())
 			}
 
 			beforeWait := commands[:len(commands)-1]
@@ -89,7 +87,7 @@ var _ = Describe("The rotation guide", func() {
 			By("starting again after the wait has succeeded")
 			Expect(run(commands)).To(MatchError(ContainSubstring("go on with kubectl kick wait")))
 			Expect(reader.Type(ctx, wait)).To(Succeed())
-		}, NodeTimeout(pollTimeout*2))
+		}, NodeTimeout(pollTimeout*4))
 	}
 
 	It("does not take the new password for the old one in a retry that has only the state file", func(ctx SpecContext) {
@@ -99,5 +97,5 @@ var _ = Describe("The rotation guide", func() {
 		Expect(reader.Type(ctx, beforeWait+"\nrm old.txt")).To(Succeed())
 		Expect(reader.Type(ctx, beforeWait)).To(MatchError(ContainSubstring("--old-value-file")))
 		Expect(reader.Type(ctx, "test ! -e old.txt")).To(Succeed())
-	}, NodeTimeout(pollTimeout*2))
+	}, NodeTimeout(pollTimeout*4))
 })

@@ -21,6 +21,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -189,6 +191,29 @@ func (r *predictionRun) runDowntimeSteps(ctx context.Context) {
 		}
 	})
 	r.waitUntilIdle(ctx)
+	for _, s := range r.all {
+		Eventually(podsOf).WithArguments(ctx, s.workload).WithTimeout(pollTimeout*3).ShouldNot(Satisfy(anyMayBeStarting), "%s", s)
+	}
+}
+
+// anyMayBeStarting reports whether KICK still gives a running Pod time to become ready. If that time ended between explain and KICK's
+// decision, both could be right and yet differ.
+func anyMayBeStarting(pods []corev1.Pod) bool {
+	allowed := time.Minute
+	var lastStart time.Time
+	for _, pod := range pods {
+		ready := rollout.PodCondition(&pod, corev1.PodReady)
+		for _, container := range pod.Status.ContainerStatuses {
+			switch running := container.State.Running; {
+			case running == nil:
+			case ready.Status == corev1.ConditionTrue:
+				allowed = max(allowed, ready.LastTransitionTime.Sub(running.StartedAt.Time)*3/2)
+			default:
+				lastStart = timeutil.Latest(lastStart, running.StartedAt.Time)
+			}
+		}
+	}
+	return time.Since(lastStart) < allowed+5*time.Second // explain knows the API server's clock only roughly.
 }
 
 // waitUntilIdle waits until nothing has changed for a few seconds, which is also long enough for every short deadline to expire.

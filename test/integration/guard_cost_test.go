@@ -88,6 +88,7 @@ var _ = Describe("The guard webhook", func() {
 	}, NodeTimeout(pollTimeout*3))
 
 	It("does not block scaling while it hangs", longSpec, func(ctx SpecContext) {
+		restoreWebhookTimeouts(ctx)
 		removeLivenessProbe(ctx)
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")

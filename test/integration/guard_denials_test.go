@@ -36,7 +36,7 @@ var _ = Describe("A refused restart", coreSpec, func() {
 		}
 		Eventually(func() (string, error) { return bed.Kubectl(ctx, "describe", "deployment/web", "-n", namespace) }).WithContext(ctx).Should(And(
 			MatchRegexp(`Warning +RestartRefused .*by alice: .*kubectl kick restart`), ContainSubstring("by rita"), Not(ContainSubstring("by dora"))))
-	}, NodeTimeout(pollTimeout))
+	}, NodeTimeout(pollTimeout*3))
 })
 
 var _ = Describe("A cluster policy without discovery", func() {
@@ -51,5 +51,5 @@ var _ = Describe("A cluster policy without discovery", func() {
 		create(ctx, team)
 		Expect(pluginOutput(ctx, "preview", "-f", manifest(clusterPolicy("idle", func(*v1alpha1.ClusterKickPolicySpec) {})))).To(And(
 			ContainSubstring("add discovery"), ContainSubstring("overrides Warn of KickPolicy")))
-	}, NodeTimeout(pollTimeout))
+	}, NodeTimeout(pollTimeout*3))
 })

@@ -240,6 +240,7 @@ var _ = Describe("The guard webhook", func() {
 			GinkgoHelper()
 			helm(ctx, append([]string{"upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace, "--force-conflicts",
 				"--reset-values", "--set", integrations, "--wait", "--timeout", "3m"}, values...)...)
+			extendWebhookTimeouts(ctx)
 		}
 		upgrade(ctx, "--set", "webhook.guard.exemptUsers={bob,"+nonExemptUser+"}", "--set", "webhook.guard.exemptGroups={on-call}")
 		DeferCleanup(func(ctx SpecContext) { upgrade(ctx) })

@@ -72,6 +72,7 @@ func configureKick(ctx context.Context, values string, flags ...string) {
 	refresh(ctx, manager)
 	Eventually(func() int { return len(kickPods(kickNamespace)) }).WithContext(ctx).Should(BeEquivalentTo(*manager.Spec.Replicas))
 	awaitWatchingLeader(ctx)
+	extendWebhookTimeouts(ctx)
 }
 
 // upgradeKick sets values of KICK's release.

@@ -28,16 +28,7 @@ import (
 // An installation affects the whole cluster, so these specs run in order on their own control plane. The specs without
 // cert-manager come last, because they remove it for good.
 var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, func() {
-	BeforeAll(func(ctx SpecContext) {
-		shared := bed
-		sharedClient := k8s
-		startTestbed(ctx)
-		DeferCleanup(func(ctx context.Context) {
-			stopTestbed(ctx)
-			bed = shared
-			k8s = sharedClient
-		})
-	}, NodeTimeout(pollTimeout*3))
+	BeforeAll(func(ctx SpecContext) { useNewTestbed(ctx, forKick()) }, NodeTimeout(bootTimeout))
 
 	for attempt := range shortOrFull(1, 10) {
 		It(fmt.Sprintf("takes the first policy as soon as Helm is done, time %d", attempt+1), func(ctx SpecContext) {

@@ -151,6 +151,7 @@ func permitHosts(ctx context.Context, hosts ...string) {
 	Expect(err).NotTo(HaveOccurred())
 	helm(ctx, "upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace,
 		"--force-conflicts", "--reuse-values", "--set-json", "notifications.allowedHosts="+string(list), "--wait", "--timeout", "3m")
+	extendWebhookTimeouts(ctx)
 }
 
 // waitForNotificationReason waits until the condition Ready of a notification has the reason, and returns the condition.

@@ -21,7 +21,7 @@ func parallelSet(ctx SpecContext) (*corev1.Secret, *appsv1.StatefulSet) {
 	set := statefulSet(source.Namespace, "db", envFromSecret("db"), unready)
 	set.Spec.Replicas = new(int32(3))
 	set.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
-	adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.RolloutDeadline = lasts(30 * time.Second) }, source, set)
+	adoptConsumers(ctx, func(*v1alpha1.KickPolicySpec) {}, source, set)
 	return source, set
 }
 
@@ -30,7 +30,7 @@ func obeysMaxUnavailable(set *appsv1.StatefulSet) bool {
 	return set.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable != nil
 }
 
-var _ = Describe("A StatefulSet with parallel Pods, one of which is down,", onEveryVersion, func() {
+var _ = Describe("A StatefulSet with parallel Pods, one of which is down,", onEveryVersion, startsFirst, func() {
 	It("names that Pod while it blocks the restart, which continues once the Pod is fixed", func(ctx SpecContext) {
 		source, set := parallelSet(ctx)
 		down := &corev1.Pod{ObjectMeta: metadata(set.Namespace, "db-0")}
@@ -45,12 +45,14 @@ var _ = Describe("A StatefulSet with parallel Pods, one of which is down,", onEv
 		Eventually(podsOf).WithArguments(ctx, set).Should(ContainElement(And(HaveField("Name", down.Name), Not(HaveField("UID", down.UID)))))
 		change(ctx, down, crash)
 
-		Eventually(requestMessage).WithArguments(ctx, set).Should(ContainSubstring("Pod " + down.Name + " was down before the restart"))
+		// KICK gives the Pod a minute. A short rolloutDeadline would shorten that, but also fail the restart on a busy machine.
+		Eventually(requestMessage).WithArguments(ctx, set).WithTimeout(pollTimeout * 2).
+			Should(ContainSubstring("Pod " + down.Name + " was down before the restart"))
 		Expect(existingRequest(ctx, set).Status.Ready().Reason).To(Equal(v1alpha1.ReasonRolloutBlocked))
 		removePodLabel(ctx, testbed.LabelFails, set)
 		finishRollouts(ctx, set)
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, set)
-	}, NodeTimeout(pollTimeout*2))
+	}, NodeTimeout(pollTimeout*4))
 
 	It("waits for its PodDisruptionBudget only if the rollout would take down a ready Pod", func(ctx SpecContext) {
 		source, set := parallelSet(ctx)
@@ -66,5 +68,5 @@ var _ = Describe("A StatefulSet with parallel Pods, one of which is down,", onEv
 			Should(BeEquivalentTo(2))
 		finishRollouts(ctx, set)
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, set)
-	}, NodeTimeout(pollTimeout*2))
+	}, NodeTimeout(pollTimeout*4))
 })

@@ -82,19 +82,7 @@ func labelAsAnother(ctx context.Context, source client.Object) {
 
 var _ = Describe("kubectl kick scan", func() {
 	It("works on a cluster that has never seen KICK, and only reads metadata of sources", func(ctx SpecContext) {
-		binaries, err := testbed.Build(ctx, testbed.BuildOptions{Out: GinkgoWriter})
-		Expect(err).NotTo(HaveOccurred())
-		sharedBed := bed
-		sharedClient := k8s
-		plain, err := testbed.Start(ctx, testbed.Options{Dir: GinkgoT().TempDir(), Binaries: binaries, Out: GinkgoWriter})
-		Expect(err).NotTo(HaveOccurred())
-		DeferCleanup(func(ctx SpecContext) {
-			bed = sharedBed
-			k8s = sharedClient
-			Expect(plain.Stop(ctx)).To(Succeed())
-		})
-		bed = plain
-		k8s = clientOf(plain.RESTConfig())
+		useNewTestbed(ctx, testbed.Options{})
 		namespace := newNamespace(ctx)
 		db := secret(namespace, "db", "1")
 		settings := secret(namespace, "settings", "1")

@@ -55,14 +55,9 @@ func skipOutsideCI(reason string) {
 func installPrevious(ctx context.Context, commit string) (home string) {
 	GinkgoHelper()
 	formerChart, formerManager := buildPrevious(ctx, commit)
-	shared := bed
-	sharedClient := k8s
-	startTestbedWith(ctx, map[string]string{previousImage: formerManager})
-	DeferCleanup(func(ctx context.Context) {
-		stopTestbed(ctx)
-		bed = shared
-		k8s = sharedClient
-	})
+	options := forKick()
+	options.Images[previousImage] = formerManager
+	useNewTestbed(ctx, options)
 	home = newNamespace(ctx)
 	install(ctx, home, formerChart, "workers: 7")
 	return home

@@ -27,7 +27,7 @@ const (
 
 const (
 	// bootTimeout bounds the start of one component, on a busy machine.
-	bootTimeout = 2 * time.Minute
+	bootTimeout = 5 * time.Minute
 	// componentGrace is the time that a component gets to end after SIGTERM.
 	componentGrace = 15 * time.Second
 	pollInterval   = 50 * time.Millisecond

@@ -121,14 +121,23 @@ func (r Reader) awaitOutput(ctx context.Context, step Step) error {
 	return mismatch
 }
 
-// run keeps the shell's variables for the next commands.
-func (r Reader) run(ctx context.Context, commands string) (string, error) {
+// Command prepares one command, which takes the place of the shell, so that a signal reaches it.
+func (r Reader) Command(ctx context.Context, command string) *exec.Cmd {
+	return r.shell(ctx, "exec "+r.own(command))
+}
+
+// shell keeps its variables for the next commands.
+func (r Reader) shell(ctx context.Context, commands string) *exec.Cmd {
 	script := strings.Join([]string{"set -ae", ". ./variables", commands, "export -p >variables"}, "\n")
 	shell := exec.CommandContext(ctx, "sh", "-c", script)
 	shell.Dir = r.Folder
 	shell.Env = []string{"KUBECONFIG=" + r.Kubeconfig, "HOME=" + r.Folder, "PATH=" + r.Folder + ":" + os.Getenv("PATH")}
 	shell.WaitDelay = time.Second
-	output, err := shell.CombinedOutput()
+	return shell
+}
+
+func (r Reader) run(ctx context.Context, commands string) (string, error) {
+	output, err := r.shell(ctx, commands).CombinedOutput()
 	_, _ = fmt.Fprintf(r.Log, "$ %s\n%s", commands, output)
 	return string(output), err
 }
