@@ -135,6 +135,12 @@ var situations = map[string]struct {
 		in.Facts.Changes = nil
 		in.SourceStates[db] = explain.SourceState{Status: explain.Ignored, Detail: "has the label kick.dev/ignore"}
 	}), explain.ActionNothing, "shop is not restarted for secret/db, which has the label kick.dev/ignore\n"},
+	"only-csi": {situation(func(in *explain.Input) {
+		class := sourceref.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
+		in.Facts.References = []sourceref.Reference{{Source: class, AllKeys: true}}
+		in.Facts.Changes = nil
+		in.SourceStates[class] = explain.SourceState{Status: explain.NotCovered, Detail: "no policy with discovery.secretsStoreCSI: Follow covers it"}
+	}), explain.ActionNothing, "KICK does not follow the workload's Secrets Store CSI volumes"},
 	"only-missing": {situation(func(in *explain.Input) {
 		in.Facts.Changes = nil
 		in.Facts.Missing = []string{"secret/db"}
