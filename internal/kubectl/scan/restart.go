@@ -36,7 +36,7 @@ type Restart struct {
 	Remedy string `json:"remedy,omitempty"`
 	// alternative continues the remedy in a sentence.
 	alternative string
-	// duringRollout is true if a running rollout may make the remedy unnecessary.
+	// duringRollout is true if a running rollout may make the remedy, or a restart by KICK, unnecessary.
 	duringRollout bool
 	// Freeze names the suspension or the Deny window that blocks the restart. EmergencyAdvice then names the command that bypasses it.
 	Freeze          string `json:"freeze,omitempty"`
@@ -59,6 +59,9 @@ func (c *checker) restartOf(u *sourceUse, consumer *Consumer) Restart {
 	delivers := requested && consumer.Target != nil && !o.request.Status.Phase.Terminal() && !restart.Unknown
 	if delivers || restart.Summary == "" {
 		restart = c.restartByKick(u, started)
+		if restart.Automatic {
+			restart.duringRollout = o.kickAwaitsRollout()
+		}
 	}
 	effective := o.effective.AfterSuspendOverride(manual)
 	if manual != nil && !effective.Suspended() {
@@ -160,6 +163,16 @@ func (o *owner) rolloutRuns() bool {
 	state := o.workload.RolloutState()
 	stands := state.Complete || state.OnlyMissingPods || state.Failed || state.Paused || state.OnDelete
 	return !stands
+}
+
+// kickAwaitsRollout reports whether a rollout runs that is not KICK's, such as Helm's, and KICK waits for nothing else.
+func (o *owner) kickAwaitsRollout() bool {
+	status := cmp.Or(o.status(), &v1alpha1.KickRequestStatus{})
+	undecided := status.Phase == "" || status.Phase == v1alpha1.PhasePending || status.Phase.Terminal()
+	awaits := undecided || status.Ready().Reason == v1alpha1.ReasonRolloutInProgress
+	state := o.workload.RolloutState()
+	replacesPods := state.Progress.Remaining > 0 || state.ReleaseInProgress // A workload that is only down is not complete either.
+	return awaits && replacesPods && o.rolloutRuns()
 }
 
 // deletionAdvice is for a workload whose Pods a user has to delete. While one Pod is missing, Kubernetes may not replace the next either.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
@@ -40,4 +41,26 @@ func TestTheTextTellsAWriteFromAChange(t *testing.T) {
 		}
 	}
 	golden.Compare(t, "writes-and-changes", out.String())
+}
+
+func TestAPodThatOnlyMayHaveTheOldValueIsCountedApart(t *testing.T) {
+	c := newFixture(managed).check().Sources[0].Consumers[0]
+	c.Pods = append(c.Pods, Pod{Result: Result{State: PossiblyOld}}, Pod{Result: Result{State: UpToDate}})
+	if want := "has the old value in 1 of 3 Pods, and may have it in 1 more;"; !strings.Contains(c.Message(), want) {
+		t.Errorf("got %q, want %q", c.Message(), want)
+	}
+}
+
+func TestARetriedSearchCountsThePodsOfAChangedSourceOnce(t *testing.T) {
+	report := newFixture(managed).check()
+	report.OldValue = []Place{{Object: "secret/uri"}}
+	for reader, want := range map[revocation.ListedPod]string{
+		{UID: "other", ReadsOldValue: true}: ": 1 reads the old value, and 1 more may still have it from before a change.",
+		{UID: "pod", ReadsOldValue: true}:   ": 1 reads the old value.",
+	} {
+		report.listedPods = []revocation.ListedPod{reader}
+		if got := report.summary(); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
 }

@@ -71,8 +71,7 @@ func (w *sourceWait) announce() {
 		w.PrintErrLine("This scan continues the rotation that began at %s, so --old-value-file must have the same value as then. "+
 			"For a new rotation, use a new --state.", text.UTC(w.state.BeganAt))
 	case len(w.goal.Unrelated) > 0:
-		w.PrintErrLine("This scan begins a new rotation. If you have already replaced the value somewhere, " +
-			"use a new --state without --unrelated.")
+		w.PrintErrLine("This scan begins a new rotation, and assumes that you have not replaced the value anywhere yet.")
 	}
 }
 
