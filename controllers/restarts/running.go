@@ -14,6 +14,21 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
+// The limiter lives in memory, and this file keeps it in line with the cluster. A workload holds a place, its slot in the limiter, for as
+// long as place.Of gives a reason. For example, with a limit of 1, api waits while KICK restarts web:
+//
+//	What happens                                  Reason       Because
+//	The decision is stored, and web is patched.   Recorded     the request shows a restart (updateSlot)
+//	A user deletes the request of web.            Unrecorded   the rollout goes on, and the limiter knows that it began it (readPlace)
+//	The leader changes.                           Unrecorded   the template has a stamp in KICK's form (listRunning)
+//	The rollout completes.                        None         so updateSlot releases the slot, and api restarts
+//
+// An Unrecorded hold also ends at rolloutDeadline. If the retry of a denied patch succeeds and the next write of the status fails, the
+// request still shows the denial. holdByStored then answers Patched. holdAfter never does, because its step has seen the template.
+//
+// This assumes that a workload's status is complete only when its controller has seen the patch and replaced every Pod:
+// https://github.com/kubernetes/kubectl/blob/v0.34.5/pkg/polymorphichelpers/rollout_status.go
+
 // claims holds the limits that each running restart counts against.
 type claims map[workload.Key]gate.ConcurrencyClaim
 

@@ -10,6 +10,13 @@ import (
 
 // Only a Pod that counts against a restart raises an alarm, or one that keeps Kubernetes from going on.
 
+const (
+	// minRecoveryTime is how long any starting Pod may crash without an alarm, once another new Pod is ready.
+	minRecoveryTime = time.Minute
+	// briefUnreadiness is how long a Pod that was ready may fail its probe, before that counts as a failure of its own.
+	briefUnreadiness = time.Minute
+)
+
 // Crashing reports whether a new Pod is crashing, and is not expected to recover. Some programs exit until a proxy beside them is up. So
 // once a new Pod is ready, the others get time to become ready too. A Pod that crashes after it was ready gets none.
 func (r *Readiness) Crashing() bool {
@@ -35,7 +42,7 @@ func (r *Readiness) recoveryTime() time.Duration {
 	if len(took) == 0 {
 		return 0
 	}
-	return max(minStartupTime, min(slices.Min(took)*3/2, r.rollout.Deadline/2))
+	return max(minRecoveryTime, min(slices.Min(took)*3/2, r.rollout.Deadline/2))
 }
 
 // OverduePod returns a Pod for which the restart has waited a whole deadline, nil for none. That is a new Pod that is not ready, or a Pod
@@ -99,5 +106,5 @@ func (r *Readiness) PodBeforeGap() string {
 
 // mayBeBrieflyUnready reports whether a Pod has only just failed its readiness probe.
 func (r *Readiness) mayBeBrieflyUnready(pod *freshness.Pod) bool {
-	return !pod.Crashing && !pod.StartedAt.IsZero() && wasReady(pod) && r.rollout.Now.Before(pod.NotReadySince.Add(minStartupTime))
+	return !pod.Crashing && !pod.StartedAt.IsZero() && wasReady(pod) && r.rollout.Now.Before(pod.NotReadySince.Add(briefUnreadiness))
 }

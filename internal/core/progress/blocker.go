@@ -56,12 +56,6 @@ func (r *Rollout) Blocker(changes freshness.ChangeResults, evictionsBlocked bool
 	return blocker, r.Now.Add(MaxDiagnoseAfter)
 }
 
-// cannotStart reports whether a Pod does not start, whatever the sources contain.
-func (r *Rollout) cannotStart(pod *freshness.Pod) bool {
-	noNodeComes := pod.WaitsForNode && !r.Now.Before(pod.CreatedAt.Add(nodeStartupTime))
-	return pod.CannotStart || noNodeComes
-}
-
 // DownStalePods names the Pods that are down, and lack one of the changes.
 func (r *Rollout) DownStalePods(changes freshness.ChangeResults) (names []string) {
 	stale := stalePods(changes)
@@ -84,18 +78,6 @@ func (r *Rollout) PodDownSince(since time.Time) bool {
 func (r *Rollout) OlderPodDown(than time.Time) bool {
 	return slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return r.isDown(&pod) && pod.CreatedAt.Before(than) })
 }
-
-// isDown reports whether a Pod is not ready for another reason than a start that takes its usual time.
-func (r *Rollout) isDown(pod *freshness.Pod) bool {
-	if !pod.NotReady || pod.Terminating() {
-		return false
-	}
-	overdue := !pod.StartedAt.IsZero() && !r.Now.Before(pod.StartedAt.Add(r.startupTime()))
-	return pod.Failing || r.cannotStart(pod) || overdue
-}
-
-// hasFailed reports whether a Pod is down in a way that the content of a source may have caused.
-func (r *Rollout) hasFailed(pod *freshness.Pod) bool { return hasReadSources(pod) && r.isDown(pod) }
 
 // stalePods has the names of the Pods that lack one of the changes.
 func stalePods(changes freshness.ChangeResults) map[string]bool {

@@ -14,7 +14,7 @@ import (
 // returns to.
 
 const (
-	// minStartupTime is how long a stale new Pod may run without becoming ready.
+	// minStartupTime is how long any Pod may run without becoming ready, before it counts as down.
 	minStartupTime = time.Minute
 	// fixRecheckInterval applies while a change waits that could fix a new Pod. The workload's status does not show that a Pod crashes.
 	fixRecheckInterval = 10 * time.Second

@@ -92,6 +92,15 @@ func (r *Readiness) AnyReady() bool { return len(r.Unready) < len(r.replicas) }
 
 // RolloutDone reports whether the rollout has replaced every Pod that it can, and lacks only Pods that do not count against it. With
 // OnDelete, a rollout is done before any Pod is replaced.
+//
+// For example, a Deployment wants 3 Pods, of which one crashed before the restart. Now all 3 are new, and a minute later one still
+// crashes. The status never becomes complete, but it has no old Pod (replacedAll), misses only as many Pods as are unready (explained), and
+// the crashing Pod is excused as DownBefore: the rollout is done. If the status missed 2 Pods, a ready one would still owe its
+// minReadySeconds. TestRolloutDoneByExample plays this, and a DaemonSet whose complete status hides a failure.
+//
+// Sources: calculateStatus and updateDaemonSetStatus in
+// https://github.com/kubernetes/kubernetes/blob/v1.34.5/pkg/controller/deployment/sync.go
+// https://github.com/kubernetes/kubernetes/blob/v1.34.5/pkg/controller/daemon/daemon_controller.go
 func (r *Readiness) RolloutDone() bool {
 	state := &r.rollout.State
 	if state.Complete {

@@ -25,6 +25,18 @@ func (p replica) ready() bool { return !p.NotReady && !p.Terminating() }
 
 // listReplicas sets the replicas, and how many the workload wants. Being one more than before the restart does not make a Pod an added one:
 // if a workload is scaled during its rollout, the newest Pod still replaces an old one. So such a Pod also needs a sign of its own.
+//
+// For example, a StatefulSet had 2 Pods before the restart, and is scaled to 4. TestListReplicasByExample plays this:
+//
+//	db-0, db-1   not added: they replace the 2 earlier Pods
+//	db-2         added: it is beyond those 2, and its sign is its ordinal
+//	(nameless)   added: it stands for db-3, because no lower ordinal is missing
+//
+// A DaemonSet's status moves a node that is down from desiredNumberScheduled to numberMisscheduled, so wanted adds such nodes again.
+//
+// Sources: updateStatefulSet and updateDaemonSetStatus in
+// https://github.com/kubernetes/kubernetes/blob/v1.34.5/pkg/controller/statefulset/stateful_set_control.go
+// https://github.com/kubernetes/kubernetes/blob/v1.34.5/pkg/controller/daemon/daemon_controller.go
 func (r *Readiness) listReplicas() {
 	restart := r.restart
 	var surged int // A Deployment's old Pod on a lost node stands beside its replacement, so the two are one replica.

@@ -46,6 +46,18 @@ const (
 const clockTolerance = 3 * time.Second
 
 // lastChange answers when an old value left a copy or a former place, which does not have it now.
+//
+// For example, a scan at 10:00 finds the old value in the key password of a Secret that was written at 09:00. The value leaves at 10:05,
+// and a wait first reads that version at 10:07. A Pod then counts as free of the old value as follows:
+//
+//	KICK saw the change                   ByRecord                  if it is up to date by KICK's record
+//	KICK first read it after the change   ByTimestamp               the same, because that record has the timestamp
+//	no record, the timestamp is 10:05:00  ByTimestamp               if it was scheduled from 10:05:01
+//	no record, the timestamp is 09:00     ByFirstRead, LaterWrite   if it was scheduled from 10:07
+//	no record, the key is gone            ByFirstRead, KeyGone      if it was scheduled from 10:07
+//
+// The API server keeps one timestamp for each field manager, and an update renews it only if it sets a field, which a removal does not:
+// https://github.com/kubernetes/apimachinery/blob/v0.37.4/pkg/util/managedfields/internal/managedfieldsupdater.go
 func (m Memory) lastChange(source *Source, scan *Scan) Change {
 	firstSeen := m.firstSeen(source, scan)
 	switch distrust := m.distrust(source); {
