@@ -10,7 +10,7 @@ import (
 )
 
 // acceptedFault is a false alarm or an extra restart with a good value, which only a further rule would prevent. Each of its cells has to
-// show the fault, and has to finish after the way out. docs/limits.md names them all.
+// show the fault, and has to finish after the way out. The manual names them all.
 type acceptedFault struct {
 	cells  *regexp.Regexp
 	reason string

@@ -80,7 +80,7 @@ func (g *generator) rotateBeforeRepairs() {
 	workloads := g.c.sortedWorkloads()
 	g.openAllGates(1)
 	g.finishRollouts(workloads)
-	if g.wreckHasFailedWithTwoSources() { // It would go first again (docs/limits.md), unless a quiet period makes one change of all writes.
+	if g.wreckHasFailedWithTwoSources() { // It would go first again (docs/troubleshooting.md), unless a quiet period makes one change of all writes.
 		spec := g.policy
 		spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet}
 		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}

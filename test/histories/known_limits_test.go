@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Each test shows a case of docs/limits.md, and that its way out works.
+// Each test shows a limit that the manual names, and that its way out works.
 
 func TestDeletingTheRequestEndsARestartWithAnUnrelatedUnreadyPod(t *testing.T) {
 	for name, tc := range map[string]struct {
