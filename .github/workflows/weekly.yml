@@ -41,7 +41,7 @@ jobs:
           go-version: stable
           cache: false
       - run: git archive --prefix 'my kick/' HEAD | tar -x -C "$RUNNER_TEMP"
-      - run: make -C "$RUNNER_TEMP/my kick" demo test
+      - run: cd "$RUNNER_TEMP/my kick" && make demo test
 
   macos:
     runs-on: macos-26
