@@ -147,8 +147,8 @@ func checkWriteLoop(source sourceref.Source, cycles []restartCycle, input Input)
 		return delayAsTest(min(shortestGap, maxBackoffInterval))
 	}
 	return &Block{Wait: requeststatus.RestartLoop, Message: textutil.JoinParts(
-		fmt.Sprintf("%s changed right after each of the last %d restarts and never while KICK waited, so the restarts cause the "+
-			"changes and KICK has stopped restarting", source.DisplayName(), len(cycles)),
+		fmt.Sprintf("%s changed right after each of the last %d restarts and never while KICK waited, so the restarts probably "+
+			"cause the changes, and KICK has stopped restarting", source.DisplayName(), len(cycles)),
 		"it is written by "+writers,
 		"stop the Pods from writing it at startup, or label it kick.dev/ignore=true",
 		"KICK restarts again after a later change to any of the workload's Secrets or ConfigMaps, or when you run kubectl kick restart")}
