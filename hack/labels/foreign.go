@@ -60,6 +60,10 @@ var foreignKeys = []foreignKey{
 		"Recognizes a [Secret that the driver syncs](secrets-store-csi.md).",
 	},
 	{
+		[]string{"reconcile.external-secrets.io/managed"}, label, "Secret",
+		"`scan` warns that External Secrets can undo an edit.",
+	},
+	{
 		[]string{"velero.io/exclude-from-backup"}, label, "KickRequest",
 		"Sets it to keep requests out of Velero backups, because a restored workload has a new UID.",
 	},

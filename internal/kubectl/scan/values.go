@@ -79,7 +79,7 @@ func (i *inventory) readValues(key source.Key, object client.Object) {
 		switch i.query.OldValue.Find(values[name]) {
 		case credential.Found:
 			kept.WithOldValue = append(kept.WithOldValue, name)
-			i.addPlace(key, name, content.Immutable, gitops.ToolApplying(object))
+			i.addPlace(key, name, content.Immutable, gitops.SyncWarning(object, key.DisplayName()+" in namespace "+key.Namespace))
 		case credential.TooLarge:
 			kept.TooLarge = append(kept.TooLarge, name)
 		case credential.NotFound:
