@@ -24,6 +24,13 @@ func TestOnTimeSparesOnlyACopyWhoseTrialWasCutShort(t *testing.T) {
 			t.Completions = []Completion{{At: onTimeMinute(minute), Workload: onTimeReader(11, "staging", value), OfTrial: true}}
 		}
 	}
+	untried := func(canaryCopy, laterValue string) func(*Trace) {
+		return func(t *Trace) {
+			t.Patches = nil
+			t.Policies[0].CanaryCopy = canaryCopy
+			t.Writes[2].Content["a"] = laterValue
+		}
+	}
 	for name, tc := range map[string]struct {
 		edit    func(*Trace)
 		objects bool
@@ -38,6 +45,9 @@ func TestOnTimeSparesOnlyACopyWhoseTrialWasCutShort(t *testing.T) {
 		"the canary's copy returns to the content":   {func(t *Trace) { t.Writes[3] = onTimeWrite(30, "staging", "2") }, true},
 		"the waiting copy is updated too":            {func(t *Trace) { t.Writes[3] = onTimeWrite(30, "prod", "3") }, true},
 		"the Pod lacks only another source":          {func(t *Trace) { t.Calms[0].After[0] = onTimeReader(25, "prod", "2") }, true},
+		"the policy's copy changes untried":          {untried("staging", "3"), false},
+		"the policy's copy keeps the content":        {untried("staging", "2"), true},
+		"the policy names the waiting copy":          {untried("prod", "3"), true},
 		"the source is not shared":                   {func(t *Trace) { t.Policies[0].Shared = false }, true},
 		"the policy has no canary":                   {func(t *Trace) { t.Policies[0].Canary = false }, true},
 	} {
