@@ -148,7 +148,7 @@ type GitOps struct {
 	// +kubebuilder:default=None
 	Provider GitOpsProvider `json:"provider,omitempty"`
 
-	// requireReconciled makes restarts wait until the workload's owner is in sync, or has applied the workload and only waits for health.
+	// requireReconciled makes restarts wait until the owner is in sync. A workload with a failed Pod waits only for its own manifest.
 	// The sync windows of an Argo CD project apply even with false. Defaults to true.
 	//
 	// +optional

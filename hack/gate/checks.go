@@ -65,7 +65,7 @@ var checks = map[gate.CheckName]check{
 		blocks(v1alpha1.ReasonConfigurationError, withSyncWindow("invalid", false)),
 		blocks(v1alpha1.ReasonProjectUnknown, withArgoCD(func(a *gitops.ArgoCD) { a.Applications[0].Project = "missing" })),
 	}},
-	"sync state": {"The owner is syncing, or is out of sync. Its wait for health does not count.", []example{
+	"sync state": {"The owner is syncing, or is out of sync. A broken workload waits only for its own manifest.", []example{
 		blocks(v1alpha1.ReasonSyncInProgress, withArgoCD(func(a *gitops.ArgoCD) { a.Applications[0].RefreshRequested = true })),
 		blocks(v1alpha1.ReasonOutOfSync, withArgoCD(func(a *gitops.ArgoCD) { a.Applications[0].Sync.Status = "OutOfSync" })),
 	}},

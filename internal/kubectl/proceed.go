@@ -16,8 +16,9 @@ func newProceed(p *plugin) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "proceed KIND/NAME",
 		Short: "Let the workloads that wait for a canary restart anyway",
-		Long: "Treats the current restart of a canary as successful, so that the workloads that wait for it can restart. Name the\n" +
-			"canary or any waiting workload. Windows and concurrency limits still apply, and the next change gets a canary again.",
+		Long: "Treats the current restart of a canary as successful, so that the workloads that wait for it can restart. It also\n" +
+			"skips a canary that never starts its restart. Check the canary's Pods first, because they may be failing on the change.\n\n" +
+			"Name the canary or any waiting workload. Windows and concurrency limits still apply, and the next change gets a canary again.",
 		Example: "  kubectl kick proceed deployment/router -n shop",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: p.withWorkload(func(ctx context.Context, s *session.Session, key workload.Key) error {

@@ -245,6 +245,9 @@ func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
 	h.phase = "Running"
 	h.started = ch.c.now
 	ch.store(r)
+	if h.awaitsKICK {
+		ch.blockHealthy(false)
+	}
 	ch.c.after(roundTrip+h.duration, func() {
 		switch {
 		case h.source != (sourceref.Source{}):
@@ -278,6 +281,10 @@ func (ch *chart) apply(r *chartRevision, u upgrade, fail, then func()) {
 		}
 		ch.blockRestarts(r, false)
 		c.logf("Helm has applied revision %d", r.number)
+		if u.wait && ch.failsAtOnce() {
+			fail()
+			return
+		}
 		ch.await(func(w *workload) bool { return !u.wait || w.fullyAvailable() }, fail, then)
 	})
 }

@@ -102,10 +102,12 @@ func TestOnDeleteDoesNotSucceedWithABrokenPod(t *testing.T) {
 }
 
 // advice is the line "To do" of kubectl kick explain.
-func (s *scenario) advice() string {
+func (s *scenario) advice() string { return s.answer().ToDo }
+
+func (s *scenario) answer() explain.Answer {
 	cluster := s.c.pluginSession(io.Discard).Cluster
 	target := must(cluster.Workload(quietCtx, s.w.key.queueKey()))
-	return explain.Of(must(must(inspect.New(quietCtx, cluster, namespace)).Gather(quietCtx, target))).Answer.ToDo
+	return explain.Of(must(must(inspect.New(quietCtx, cluster, namespace)).Gather(quietCtx, target))).Answer
 }
 
 func TestOnDeleteRaisesNoAlarmWhenAReplacedPodFailsItsProbeBriefly(t *testing.T) {

@@ -21,11 +21,13 @@ type commit struct {
 	namespace string
 	workloads []client.Object
 	newImage  bool
+	// unready is how many workloads, from web-0 on, have lost their readiness with the old value.
+	unready int
 }
 
 // waitingOwner plays a GitOps tool that deploys one commit.
 type waitingOwner struct {
-	// begin goes as far as possible without applying the workloads. It returns once KICK blocks whatever has changed by then.
+	// begin goes as far as possible without applying the workloads. It returns once KICK blocks the restarts that have to wait.
 	begin func()
 	// apply applies the workloads, and starts to wait for their health.
 	apply func()
@@ -47,7 +49,6 @@ func (c commit) install(ctx context.Context) {
 func (c commit) applySource(ctx context.Context) {
 	nextSecond()
 	rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(c.namespace, "db")}, "two")
-	c.blockedBy(ctx, v1alpha1.ReasonSyncInProgress)
 }
 
 func (c commit) applyWorkloads(ctx context.Context) {
@@ -62,6 +63,7 @@ func (c commit) applyWorkloads(ctx context.Context) {
 func (c commit) blockedBy(ctx context.Context, reason string) {
 	for _, w := range c.workloads {
 		blocked(ctx, reason, w)
+		Expect(stampOf(ctx, w)).To(BeEmpty(), w.GetName())
 	}
 }
 
@@ -85,7 +87,14 @@ func waitingApplication(ctx context.Context, c commit) waitingOwner {
 		begin: func() {
 			applied("", "Secret", "db", "Running")
 			change(ctx, owner, store)
+			waiting := c
+			if c.newImage {
+				change(ctx, owner, withResources("OutOfSync"))
+			} else {
+				waiting.workloads = c.workloads[c.unready:]
+			}
 			c.applySource(ctx)
+			waiting.blockedBy(ctx, v1alpha1.ReasonSyncInProgress)
 		},
 		apply: func() {
 			c.applyWorkloads(ctx)
@@ -97,15 +106,31 @@ func waitingApplication(ctx context.Context, c commit) waitingOwner {
 				applied("apps", "Deployment", w.GetName(), phase)
 			}
 			change(ctx, owner, store)
+			change(ctx, owner, withResources("Synced"))
 		},
 		finish: func() {
 			waitForRollouts(ctx, c.workloads...)
-			change(ctx, owner, func(o *unstructured.Unstructured) {
-				put(o, nil, "operation")
-				put(o, "Succeeded", "status", "operationState", "phase")
-				put(o, "Synced", "status", "sync", "status")
-			})
+			change(ctx, owner, withEndedOperation("Succeeded", "Synced"))
 		},
+	}
+}
+
+// withResources gives all objects of an Application a sync status.
+func withResources(status string) func(*unstructured.Unstructured) {
+	return func(o *unstructured.Unstructured) {
+		resources, _, _ := unstructured.NestedSlice(o.Object, "status", "resources")
+		for _, resource := range resources {
+			resource.(object)["status"] = status
+		}
+		put(o, resources, "status", "resources")
+	}
+}
+
+func withEndedOperation(phase, syncStatus string) func(*unstructured.Unstructured) {
+	return func(o *unstructured.Unstructured) {
+		put(o, nil, "operation")
+		put(o, phase, "status", "operationState", "phase")
+		put(o, syncStatus, "status", "sync", "status")
 	}
 }
 
@@ -128,6 +153,7 @@ func waitingKustomization(ctx context.Context, c commit) waitingOwner {
 		begin: func() {
 			report(ctx, owner, progressing())
 			c.applySource(ctx)
+			c.blockedBy(ctx, v1alpha1.ReasonSyncInProgress)
 		},
 		apply: func() {
 			c.applyWorkloads(ctx)
@@ -151,7 +177,8 @@ func waitingHelmRelease(ctx context.Context, c commit) waitingOwner {
 			report(ctx, owner, progressing())
 			if c.newImage {
 				done = chart.upgrade(ctx, "value=two,tag=two", "--wait")
-				c.blockedBy(ctx, v1alpha1.ReasonHelmInProgress)
+				commit{workloads: c.workloads[:c.unready]}.blockedBy(ctx, v1alpha1.ReasonHelmInProgress)
+				commit{workloads: c.workloads[c.unready:]}.blockedBy(ctx, v1alpha1.ReasonSyncInProgress)
 			} else {
 				done = chart.upgrade(ctx, "value=two", "--wait")
 			}

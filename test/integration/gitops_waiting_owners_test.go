@@ -4,13 +4,15 @@ package integration
 
 import (
 	"context"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/testbed"
 )
 
 var _ = Describe("An owner that waits for health", func() {
@@ -19,8 +21,9 @@ var _ = Describe("An owner that waits for health", func() {
 	type deploy struct {
 		// canary adds web-1 as the canary of web-0.
 		canary, newImage, closedWindow bool
-		// unready is how many workloads, from web-0 on, have lost their readiness with the old value.
-		unready int
+		// needsOverride leaves web-0 a ready Pod, so that it waits for the canary, which waits for the owner.
+		needsOverride bool
+		unready       int
 	}
 	awaitOwners := func(ctx context.Context, namespace string, withCanary bool) {
 		p := selectAllPolicy(namespace)
@@ -50,7 +53,7 @@ var _ = Describe("An owner that waits for health", func() {
 		namespace := newNamespace(ctx)
 		web := deployment(namespace, "web-0", envFromSecret("db"))
 		canary := deployment(namespace, "web-1", envFromSecret("db"))
-		c := commit{namespace: namespace, workloads: []client.Object{web}, newImage: d.newImage}
+		c := commit{namespace: namespace, workloads: []client.Object{web}, newImage: d.newImage, unready: d.unready}
 		if d.canary {
 			c.workloads = append(c.workloads, canary)
 		}
@@ -58,23 +61,30 @@ var _ = Describe("An owner that waits for health", func() {
 		if d.canary {
 			change(ctx, client.Object(canary), func(w client.Object) { w.GetLabels()[v1alpha1.CanaryLabel] = "true" })
 		}
+		if d.needsOverride {
+			scaleTo(ctx, web, 2)
+			waitForRollouts(ctx, web)
+		}
 		awaitOwners(ctx, namespace, d.canary)
 		for _, w := range c.workloads[:d.unready] {
 			expirePassword(ctx, w)
 		}
 
-		owner.begin()
-		expectNoStamp(ctx, c.workloads...)
 		if d.closedWindow {
 			window := object{"kind": "deny", "schedule": "* * * * *", "duration": "24h", "applications": []any{"*"}}
 			change(ctx, project(namespace, "default"), withField([]any{window}, "spec", "syncWindows"))
-			c.blockedBy(ctx, v1alpha1.ReasonOutsideSchedule)
 		}
+		owner.begin()
 		owner.apply()
 		if d.closedWindow {
+			c.blockedBy(ctx, v1alpha1.ReasonOutsideSchedule)
 			barrier(ctx, newNamespace(ctx))
 			expectNoStamp(ctx, c.workloads...)
 			change(ctx, project(namespace, "default"), withField(nil, "spec", "syncWindows"))
+		}
+		if d.needsOverride {
+			waitForMessage(ctx, web, v1alpha1.PhaseWaitingForGate, "kubectl kick restart --override")
+			pluginOutput(ctx, "restart", "deployment/web-0", "-n", namespace, "--override")
 		}
 		owner.finish()
 
@@ -97,6 +107,7 @@ var _ = Describe("An owner that waits for health", func() {
 		Entry("an Application, a canary, ready Pods", waitingApplication, deploy{canary: true}),
 		Entry("an Application, a canary, an unready follower", waitingApplication, deploy{canary: true, unready: 1}),
 		Entry("an Application, a canary, both unready", waitingApplication, deploy{canary: true, unready: 2}),
+		Entry("an Application, a canary, a partly unready follower", waitingApplication, deploy{canary: true, unready: 1, needsOverride: true}),
 		Entry("an Application, a closed sync window", waitingApplication, deploy{unready: 1, closedWindow: true}),
 
 		Entry("a Kustomization, ready Pods", waitingKustomization, deploy{}),
@@ -116,24 +127,64 @@ var _ = Describe("An owner that waits for health", func() {
 		Entry("a HelmRelease, a canary, both unready", waitingHelmRelease, deploy{canary: true, unready: 2}),
 	)
 
-	It("blocks as a failed HelmRelease, and finishes after the reset that KICK advises", func(ctx SpecContext) {
-		s := helmFixtureIn(ctx, "hooked=false,phase=")
-		owner := fluxOwner(ctx, helmReleases, s.namespace, s.web)
-		report(ctx, owner, conditions(condition("Stalled", "True", "RetriesExceeded", owner.GetGeneration())))
+	// expectReason also asks explain, as an administrator and as a user who may not read the owner.
+	expectReason := func(ctx context.Context, reason string, w client.Object, editor []string) {
+		GinkgoHelper()
+		blocked(ctx, reason, w)
+		for _, user := range [][]string{nil, editor} {
+			Expect(pluginOutput(ctx, append([]string{"explain", kubectlName(w), "-n", w.GetNamespace()}, user...)...)).
+				To(MatchRegexp(`^State: .*\(` + reason + `\)`))
+		}
+	}
+
+	DescribeTable("and fails", func(ctx SpecContext, install installFailingOwner, story failureStory) {
+		namespace := newNamespace(ctx)
+		web := deployment(namespace, "web-0", envFromSecret("db"))
+		owner := install(ctx, web)
+		awaitOwners(ctx, namespace, false)
+		editor := bindUserRole(ctx, namespace, "edith", "edit")
+		switch story {
+		case failsElsewhere:
+			owner.hang("two")
+			expectReason(ctx, v1alpha1.ReasonSyncInProgress, web, editor)
+			owner.revert("one")
+			waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, web)
+			expectNoStamp(ctx, web)
+
+			By("a password is rotated outside Git, and the old one expires")
+			rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(namespace, "db")}, "three")
+			expectReason(ctx, v1alpha1.ReasonOutOfSync, web, editor)
+			change(ctx, &podsOf(ctx, web)[0], func(p *corev1.Pod) { p.Labels[testbed.LabelNeverReady] = "true" })
+		case failsAtOnce:
+			expirePassword(ctx, web)
+			owner.failAtOnce("two")
+		}
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, web)
+		expectRestarts(ctx, 1, web)
+	},
+		Entry("on another workload of a HelmRelease, leaves healthy Pods alone until one fails", failingHelmRelease, failsElsewhere),
+		Entry("on another workload of an Application, leaves healthy Pods alone until one fails", failingApplication, failsElsewhere),
+		Entry("at once as a HelmRelease, still gets its fix to broken Pods", failingHelmRelease, failsAtOnce),
+		Entry("at once as an Application, still gets its fix to broken Pods", failingApplication, failsAtOnce),
+	)
+
+	It("lets healthy Pods restart for a Helm hook that runs kubectl kick wait", func(ctx SpecContext) {
+		s := helmFixtureIn(ctx, "hooked=false,phase=post-upgrade,command=kubectl kick wait deployment/web-0")
+		report(ctx, fluxOwner(ctx, helmReleases, s.namespace, s.web), progressing())
+		setQuietPeriod := func(d time.Duration) {
+			change(ctx, selectAllPolicy(s.namespace), func(p *v1alpha1.KickPolicy) {
+				p.Spec.Restart.QuietPeriod = lasts(d)
+				p.Spec.Restart.MaxQuiet = lasts(d)
+			})
+		}
+		setQuietPeriod(10 * time.Minute) // This check follows that of the owner.
 		awaitOwners(ctx, s.namespace, false)
-		expirePassword(ctx, s.web)
-		Eventually(s.upgrade(ctx, "value=two", "--wait", "--timeout=1s")).WithContext(ctx).Should(Receive(HaveOccurred()))
-		Expect(blocked(ctx, v1alpha1.ReasonOutOfSync, s.web).Status.Gate.Message).To(ContainSubstring("--reset"))
-
-		change(ctx, owner, func(o *unstructured.Unstructured) {
-			o.SetAnnotations(map[string]string{"reconcile.fluxcd.io/requestedAt": "now", "reconcile.fluxcd.io/resetAt": "now"})
-		})
-		report(ctx, owner, progressing())
-		waitForMessage(ctx, s.web, forSync, "kubectl kick restart --override")
-		expectNoStamp(ctx, s.web)
-
-		By("the upgrade changes nothing but Helm's records")
-		helmSucceeds(ctx, s.upgrade(ctx, "value=two", "--wait"))
+		done := s.upgrade(ctx, "value=two", "--wait")
+		expectReason(ctx, v1alpha1.ReasonQuietPeriod, s.web, bindUserRole(ctx, s.namespace, "edith", "edit"))
+		setQuietPeriod(time.Second)
+		waitSucceeds(ctx, s.web)
+		s.endMigration(ctx, 2, migrated)
+		helmSucceeds(ctx, done)
 		expectRestarts(ctx, 1, s.web)
 	}, NodeTimeout(pollTimeout*2))
 })

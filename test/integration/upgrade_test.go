@@ -165,5 +165,29 @@ var _ = Describe("An upgrade from an earlier commit", Serial, longSpec, func() {
 		Entry("from 415cde6b", "415cde6b", NodeTimeout(pollTimeout*10)),
 		Entry("from 1b2fb128", "1b2fb128", NodeTimeout(pollTimeout*10)),
 		Entry("from e1494f8e", "e1494f8e", NodeTimeout(pollTimeout*10)),
+		Entry("from d6ca5bd9", "d6ca5bd9", NodeTimeout(pollTimeout*10)),
 	)
+
+	It("keeps a skipped trial of d6ca5bd9", func(ctx SpecContext) {
+		home := installPrevious(ctx, "d6ca5bd9")
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		canary := deployment(namespace, "canary", envFromSecret("db"))
+		canary.Labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+		first := deployment(namespace, "first", envFromSecret("db"))
+		late := deployment(namespace, "late", envFromSecret("db"))
+		adoptConsumers(ctx, func(spec *v1alpha1.KickPolicySpec) { spec.Restart.Canary = 1 }, source, canary, first, late)
+		kubectl(ctx, "rollout", "pause", "deployment/canary", "deployment/late", "-n", namespace)
+		rewrite(ctx, source, "2")
+		waitForMessage(ctx, first, v1alpha1.PhaseWaitingForGate, "kubectl kick proceed")
+		pluginOutput(ctx, "proceed", "deployment/first", "-n", namespace)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, first)
+
+		helm(ctx, "upgrade", release, chart, "--namespace", home, "--server-side=true", "--force-conflicts", "--reset-then-reuse-values")
+		Eventually(managerContainers).WithContext(ctx).WithArguments(home).ShouldNot(ContainSubstring(previousImage))
+		kubectl(ctx, "rollout", "resume", "deployment/late", "-n", namespace)
+		waitForPhase(ctx, v1alpha1.PhaseSucceeded, late)
+		expectRestarts(ctx, 1, first, late)
+		Expect(kubectl(ctx, "get", "kickledgers", "-n", home, "-o", "yaml")).To(ContainSubstring("stamp: skipped"))
+	}, NodeTimeout(pollTimeout*10))
 })

@@ -35,6 +35,11 @@ func IsSkipped(trial v1alpha1.Trial) bool { return trial.Stamp == SkippedStamp }
 // Unstarted reports whether an awaited canary has no trial of the change, and may never get one.
 func (p Peer) Unstarted() bool { return !p.UntriedAt.IsZero() && p.State != AboutToRestart }
 
+// AwaitsSync reports whether the restart of an Unstarted canary waits for its GitOps owner.
+func (p Peer) AwaitsSync() bool {
+	return p.request != nil && p.request.Status.Phase == v1alpha1.PhaseWaitingForApplicationSync
+}
+
 // checksum stands for an Unstarted canary with one change, and reveals neither its name nor its namespace.
 func (p Peer) checksum() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d", p.UID, p.AwaitedFor.Source, p.UntriedAt.UnixMicro()))

@@ -37,6 +37,8 @@ type Facts struct {
 	Workload Workload
 	ArgoCD   ArgoCD
 	Flux     Flux
+	// FromRequestStatus is true for a user of the plugin who cannot read a tool's objects. Only the request then shows a wait for them.
+	FromRequestStatus bool
 }
 
 // Presence says whether the objects of a tool can be read.
@@ -73,6 +75,8 @@ func (a Availability) describeNotFound() string {
 type Block struct {
 	requeststatus.Wait
 	Message string
+	// Advice replaces the usual way out of a wait for a sync, empty to keep that.
+	Advice string
 	// OpensAt is when sync windows open, zero if not known.
 	OpensAt time.Time
 	// RecheckAt is when to check again if no event comes first, zero for never.

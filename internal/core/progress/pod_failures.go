@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
 // Five checks say that an unready Pod is in trouble. The first two are in freshness/health.go.
@@ -36,6 +37,25 @@ func (r *Rollout) isDown(pod *freshness.Pod) bool {
 
 // hasFailed reports whether a Pod is down in a way that the content of a source may have caused.
 func (r *Rollout) hasFailed(pod *freshness.Pod) bool { return hasReadSources(pod) && r.isDown(pod) }
+
+// StalePodHasFailed reports whether a Pod that lacks one of some changes has failed, on a node that works. If not, it returns when such a
+// Pod may count as failed, zero if all are ready. No event announces that a starting Pod crashes, or has taken too long.
+func (r *Rollout) StalePodHasFailed(changes freshness.ChangeResults) (failed bool, recheckAt time.Time) {
+	stale := stalePods(changes)
+	for i := range r.Pods {
+		switch pod := &r.Pods[i]; {
+		case !pod.NotReady, !stale[pod.Name], r.NodeOf(pod).NotReady:
+		case r.hasFailed(pod):
+			return true, time.Time{}
+		default:
+			recheckAt = timeutil.Earliest(recheckAt, r.Now.Add(minStartupTime))
+			if readyBy := pod.StartedAt.Add(r.startupTime()); readyBy.After(r.Now) {
+				recheckAt = timeutil.Earliest(recheckAt, readyBy)
+			}
+		}
+	}
+	return false, recheckAt
+}
 
 // hadFailedBy reports whether the kubelet has shown that a Pod crashes, or that it had stayed unready for too long by some time.
 func (r *Readiness) hadFailedBy(pod *freshness.Pod, at time.Time) bool {

@@ -67,7 +67,7 @@ func TestWhatAStepAboutARunningRestartSays(t *testing.T) {
 		d.facts.Pods = []freshness.Pod{{Name: "db-0", StableIdentity: "db-0", GracePeriodEnd: decidedAt.Add(-time.Hour)}}
 	}
 	for want, step := range map[string]Step{
-		"Executing/RollingOut: the Pods":                 decisionWith(following, suspended, func(d *decision) { d.MayFixPods = true }).interrupt(),
+		"Executing/RollingOut: a new Pod is not":         decisionWith(following, suspended, func(d *decision) { d.MayFixPods = true }).interrupt(),
 		"Executing/RollingOut: the Pods are being":       decisionWith(following, lacksSource).interrupt(),
 		"a container of Pod web-1 has restarted":         decisionWith(following, restartedPod).soak(),
 		"Executing/RolloutBlocked: the old Pod db-0":     decisionWith(following, oldPodStays).soak(),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -145,4 +146,11 @@ func lastFieldManager(writes []rollout.ManagerWrite, after time.Time) string {
 		}
 	}
 	return last.Manager
+}
+
+func displayNames(changes freshness.Changes) (names []string) {
+	for _, source := range changes.NewestFirst() {
+		names = append(names, source.DisplayName())
+	}
+	return names
 }

@@ -233,19 +233,27 @@ func (d decision) interrupt() Step {
 	if attempt.Need != assess.NeedNothing || attempt.Stamp != "" {
 		return attempt
 	}
-	var step Step
-	switch gateMessage := attempt.Status.Ready().Message; {
-	case d.MayFixPods && d.Crashing:
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing,
-			textutil.JoinParts(podsCrashing, "a newer change may fix them, but its restart has to wait: "+gateMessage))
-		step.Block = attempt.Block
-	case d.MayFixPods && meta.IsStatusConditionTrue(attempt.Status.Conditions, v1alpha1.ConditionStalled):
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked,
-			textutil.JoinParts("a new Pod is not becoming ready", "a newer change may fix it, but its restart is blocked: "+gateMessage))
-		step.Block = attempt.Block
-	default:
-		step = d.followRollout()
+	followed := d.followRollout().Status
+	reason := followed.Ready().Reason
+	state := followed.Ready().Message
+	next := "the restart for a newer change of " + textutil.JoinShort(displayNames(d.ChangesToDeliver))
+	if d.Manual != nil {
+		next = "the manual restart"
 	}
+	const unready = "a new Pod is not becoming ready"
+	switch {
+	case !d.MayFixPods:
+	case d.Crashing:
+		reason = v1alpha1.ReasonPodsCrashing
+		state = podsCrashing
+	case meta.IsStatusConditionTrue(attempt.Status.Conditions, v1alpha1.ConditionStalled):
+		reason = v1alpha1.ReasonRolloutBlocked
+		state = unready
+	case reason == v1alpha1.ReasonRollingOut:
+		state = unready
+	}
+	step := d.wait(followed.Phase, reason, textutil.JoinParts(state, next+" has to wait: "+attempt.Status.Ready().Message))
+	step.Block = attempt.Block
 	step.RecheckAt = timeutil.Earliest(step.RecheckAt, attempt.RecheckAt)
 	return step
 }

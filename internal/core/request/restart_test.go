@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -30,14 +31,14 @@ func underBudget(d *decision) {
 }
 
 func TestOnlyARestartThatNothingBlocksAsksForCostlyFacts(t *testing.T) {
-	helm := &gate.Block{Wait: requeststatus.HelmInProgress}
+	forHelm := &gate.Block{Wait: requeststatus.HelmInProgress}
 	for name, tc := range map[string]struct {
 		d     decision
 		block *gate.Block
 		want  assess.Need
 	}{
-		"Helm's records":        {decisionWith(), helm, assess.NeedHelmRecords},
-		"records that are read": {decisionWith(func(d *decision) { d.facts.Release.RecordsLoaded = true }), helm, assess.NeedNothing},
+		"Helm's records":        {decisionWith(func(d *decision) { d.facts.Release.Revisions = []helm.Revision{{}} }), forHelm, assess.NeedHelmRecords},
+		"records that are read": {decisionWith(func(d *decision) { d.facts.Release.RecordsLoaded = true }), forHelm, assess.NeedNothing},
 		"a blocked restart":     {decisionWith(withCanary), &gate.Block{}, assess.NeedNothing},
 		"peers":                 {decisionWith(withCanary), nil, assess.NeedPeers},
 		"peers that are known":  {decisionWith(withCanary, func(d *decision) { d.facts.Peers = &canary.Peers{} }), nil, assess.NeedNothing},

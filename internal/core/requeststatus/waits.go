@@ -33,6 +33,11 @@ const (
 // EndsSoon reports whether the wait soon ends by itself.
 func (w Wait) EndsSoon() bool { return w.kind == endsSoon }
 
+// DependsOnHelm reports whether the record of a Helm release can end the wait. A hook can ask for a restart that the owner blocks.
+func (w Wait) DependsOnHelm() bool {
+	return slices.Contains([]Wait{HelmInProgress, ReleaseFailed, SyncInProgress, OutOfSync}, w)
+}
+
 // WaitFor returns the wait with the given reason.
 func WaitFor(reason string) Wait { return waits[reason] }
 

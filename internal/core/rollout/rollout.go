@@ -92,6 +92,9 @@ func (s State) MayHaveOldPods() bool {
 	return !s.Complete || s.OnDelete || s.Partitioned || s.HasReleases
 }
 
+// Unsettled reports whether Pods are left to replace, or are not available.
+func (s State) Unsettled() bool { return s.Progress.Remaining > 0 || s.Missing > 0 || !s.Available }
+
 // Degraded reports whether Pods are missing although none is left to replace.
 func (s State) Degraded() bool {
 	return s.Missing > 0 && s.Progress.Remaining == 0 && s.Progress.Updated > 0

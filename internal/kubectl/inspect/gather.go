@@ -189,7 +189,8 @@ func (r *factReader) readOwners(ctx context.Context, gathered *assess.Facts, fet
 		for _, wanted := range providers {
 			matches := wanted == provider || wanted == v1alpha1.ProviderAuto
 			if matches && availability.Presence == gitops.Unavailable {
-				r.note("the objects of %s: %s; the GitOps checks are shown as blocked, but may pass for KICK",
+				gathered.Owners.FromRequestStatus = !r.isPreview()
+				r.note("the objects of %s: %s; only a KickRequest shows whether they block a restart",
 					provider, cmp.Or(availability.Message, "the list request failed"))
 			}
 		}

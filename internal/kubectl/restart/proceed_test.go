@@ -4,18 +4,22 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
 func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
@@ -56,5 +60,26 @@ func TestProceedFailsIfAnOldCRDWouldDropTheDecision(t *testing.T) {
 	err := writeProceed(t.Context(), s, &v1alpha1.KickRequest{}, v1alpha1.Proceed{})
 	if err == nil || isProceedRefused(err) || !strings.Contains(err.Error(), "older than this plugin") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestProceedWarnsOfACanaryThatMayBeFailingOnTheChange(t *testing.T) {
+	for pods, warns := range map[int32]bool{1: false, 2: true} {
+		follower := plugintest.Request("web", v1alpha1.PhaseWaitingForGate)
+		follower.Status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonAwaitingCanary, Canary: "deployment/canary", Trial: "trial-none-1"}
+		canary := &appsv1.Deployment{
+			ObjectMeta: metav1.ObjectMeta{Namespace: follower.Namespace, Name: "canary"},
+			Status:     appsv1.DeploymentStatus{Replicas: pods, UpdatedReplicas: 1, AvailableReplicas: 1},
+		}
+		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).
+			WithObjects(follower, canary, plugintest.Request("canary", v1alpha1.PhaseWaitingForRollout)).
+			WithInterceptorFuncs(interceptor.Funcs{
+				Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return nil }, // Who am I?
+			}).Build()
+		var out strings.Builder
+		err := Proceed(t.Context(), plugintest.NewSession(cluster, time.Now(), &out, &out), connection.TargetOf(follower), false)
+		if err != nil || strings.Contains(out.String(), "deployment/canary may be failing on this change") != warns {
+			t.Errorf("with %d Pods: %v, %s", pods, err, &out)
+		}
 	}
 }

@@ -36,6 +36,16 @@ func (l requestList) unstartedGroupOf(follower *v1alpha1.KickRequest, named work
 	return group
 }
 
+// warnIfFailing is silent only if the user can see that the canary is healthy. A deploy may have given the canary the change.
+func (g canaryGroup) warnIfFailing(ctx context.Context, s *session.Session, key workload.Key) {
+	if g.canary != nil {
+		if target, err := s.Workload(ctx, connection.TargetOf(g.canary)); err == nil && !target.RolloutState().Unsettled() {
+			return
+		}
+	}
+	s.PrintErrLine("Warning: %s may be failing on this change. Check its Pods, and if so, restore the value now.", g.canaryName(key))
+}
+
 // skipUnstarted stores the decision once for each set of awaited changes: on a follower, or else on the canary's request, for which
 // permissions in the canary's namespace are enough. That request holds only one decision at a time.
 func (g canaryGroup) skipUnstarted(ctx context.Context, s *session.Session, key workload.Key, decision v1alpha1.Proceed) error {

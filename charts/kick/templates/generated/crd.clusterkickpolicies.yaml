@@ -343,7 +343,7 @@ spec:
                   requireReconciled:
                     default: true
                     description: |-
-                      requireReconciled makes restarts wait until the workload's owner is in sync, or has applied the workload and only waits for health.
+                      requireReconciled makes restarts wait until the owner is in sync. A workload with a failed Pod waits only for its own manifest.
                       The sync windows of an Argo CD project apply even with false. Defaults to true.
                     type: boolean
                 type: object

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// fluxUpgrade is a HelmRelease whose upgrade has applied its manifests.
+// fluxUpgrade is a HelmRelease whose upgrade has applied the manifest of a broken workload.
 type fluxUpgrade struct {
 	*gate.Input
 	owner    *gitops.FluxObject
@@ -22,7 +22,7 @@ type fluxUpgrade struct {
 func newFluxUpgrade() fluxUpgrade {
 	w := gitops.Workload{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}
 	owners := []gitops.FluxObject{{
-		Kind: gitops.HelmRelease, Inventory: []gitops.ID{w.ID()}, HasInventory: true, ReleaseName: "web", StorageNamespace: "shop",
+		Kind: gitops.HelmRelease, Inventory: []gitops.ID{w.ID()}, HasInventory: true, ReleaseName: "web",
 		Generation: 2, AttemptedGeneration: 2, ObservedGeneration: 1,
 		Ready: gitops.Condition{Status: "Unknown", ObservedGeneration: 2}, Reconciling: gitops.Condition{Status: "True", ObservedGeneration: 2},
 	}}
@@ -30,7 +30,7 @@ func newFluxUpgrade() fluxUpgrade {
 		{Number: 2, Status: "pending-upgrade", CreatedAt: noon, WrittenAt: noon, Record: &helm.Record{Progress: helm.Applying}},
 	}
 	return fluxUpgrade{owner: &owners[0], revision: &revisions[0], Input: &gate.Input{
-		Policy: policy.Effective{Policies: []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderFlux, true)}}, Now: noon, Stale: true,
+		Policy: policy.Effective{Policies: []policy.Policy{gitOpsPolicy("a", v1alpha1.ProviderFlux, true)}}, Now: noon, Stale: true, Broken: true,
 		Owners: gitops.Facts{Workload: w, Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Available}, Objects: owners}},
 		HelmRelease: helm.Release{
 			ID: helm.ID{Namespace: "shop", Name: "web"}, RecordsLoaded: true, WorkloadAppliedAt: noon, Revisions: revisions,
@@ -38,9 +38,16 @@ func newFluxUpgrade() fluxUpgrade {
 	}}
 }
 
-func TestAHelmReleaseBlocksUntilHelmHasAppliedItsManifests(t *testing.T) {
+func TestUnderAHelmReleaseOnlyABrokenWorkloadRestartsBeforeTheEnd(t *testing.T) {
 	const forFlux, forHelm, failed = v1alpha1.ReasonSyncInProgress, v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonOutOfSync
 	const wayOut = "kubectl kick restart --override"
+	inPlugin := func(broken bool, reported string) func(fluxUpgrade) {
+		return func(u fluxUpgrade) {
+			u.Broken = broken
+			u.HelmRelease = helm.Release{FromRequestStatus: true, Forbidden: true}
+			u.ReportedGate = &v1alpha1.Gate{Reason: reported}
+		}
+	}
 	for name, tc := range map[string]struct {
 		edit         func(fluxUpgrade)
 		reason, says string
@@ -53,39 +60,34 @@ func TestAHelmReleaseBlocksUntilHelmHasAppliedItsManifests(t *testing.T) {
 		"a read has failed":            {func(u fluxUpgrade) { u.revision.Record = &helm.Record{ReadError: "no", Unanswered: true} }, forHelm, ""},
 		"the record is malformed":      {func(u fluxUpgrade) { u.revision.Record.ReadError = "no" }, forFlux, wayOut},
 		"the records are elsewhere":    {func(u fluxUpgrade) { u.HelmRelease.Revisions = nil }, forFlux, wayOut},
-		"another release":              {func(u fluxUpgrade) { u.owner.ReleaseName = "api" }, forFlux, wayOut},
-		"another storage namespace":    {func(u fluxUpgrade) { u.owner.StorageNamespace = "flux" }, forFlux, wayOut},
-		"the policy ignores Helm":      {func(u fluxUpgrade) { u.Policy.Policies[0].IgnoresHelm = true }, forFlux, wayOut},
-		"Helm has not begun":           {func(u fluxUpgrade) { u.revision.Status = "deployed" }, forFlux, "is being reconciled"},
-		"Helm hangs":                   {func(u fluxUpgrade) { u.Now = noon.Add(time.Hour) }, forFlux, wayOut},
-		"Helm rolls back":              {func(u fluxUpgrade) { u.revision.Status = "pending-rollback" }, forFlux, ""},
-		"Helm uninstalls":              {func(u fluxUpgrade) { u.revision.Status = "uninstalling" }, forFlux, ""},
+		"the workload is healthy":      {func(u fluxUpgrade) { u.Broken = false }, forFlux, wayOut},
+		"Helm rolls back":              {func(u fluxUpgrade) { u.revision.Status = "pending-rollback" }, "", ""},
 		"it is suspended":              {func(u fluxUpgrade) { u.owner.Suspended = true }, v1alpha1.ReasonOwnerSuspended, ""},
-		"it has failed":                {func(u fluxUpgrade) { u.owner.Ready.Status = "False" }, failed, ""},
-		"it has given up":              {func(u fluxUpgrade) { u.owner.Stalled.Status = "True" }, failed, ""},
-		"it has changed again":         {func(u fluxUpgrade) { u.owner.Generation = 3 }, forFlux, "has not been reconciled since"},
-		"it prepares the upgrade":      {func(u fluxUpgrade) { u.owner.AttemptedGeneration = 1 }, forFlux, "is being reconciled"},
+		"it has failed":                {func(u fluxUpgrade) { u.owner.Ready.Status = "False" }, "", ""},
+		"it has given up":              {func(u fluxUpgrade) { u.owner.Stalled.Status = "True" }, "", ""},
 		"it is a Kustomization":        {func(u fluxUpgrade) { u.owner.Kind = gitops.Kustomization }, forFlux, "is being reconciled"},
-		"Helm may replace the change":  {func(u fluxUpgrade) { u.LatestChangeAt = noon.Add(-time.Hour) }, forFlux, ""},
-		"Helm has kept the change": {func(u fluxUpgrade) {
-			u.LatestChangeAt = noon.Add(-time.Hour)
-			u.Now = noon.Add(time.Minute)
-		}, "", ""},
 		"a retry may be past its hook": {func(u fluxUpgrade) {
 			u.revision.Record.Progress = helm.MaybeApplying
 			u.HelmRelease.WorkloadAppliedAt = time.Time{}
 			u.HelmRelease.Revisions = []helm.Revision{{Number: 1, Status: "deployed"}, *u.revision}
 		}, forHelm, wayOut},
-		"a later hook runs": {func(u fluxUpgrade) { u.revision.Record.Progress = helm.Applied }, forFlux, "hooks"},
-		"it waits for the restart": {func(u fluxUpgrade) {
-			u.revision.Record = &helm.Record{Progress: helm.Applied, HookWaitsForRestart: true}
+		"a later hook runs": {func(u fluxUpgrade) { u.revision.Record.Progress = helm.Applied }, "", ""},
+		"it waits for a healthy workload": {func(u fluxUpgrade) {
+			u.Broken = false
+			u.revision.Record.HookWaitsForRestart = true
 		}, "", ""},
-		"it may need the failing Pods": {func(u fluxUpgrade) {
-			u.revision.Record.Progress = helm.Applied
-			u.Urgent = true
-		}, "", ""},
-		"the plugin may list no records":   {func(u fluxUpgrade) { u.HelmRelease = helm.Release{FromRequestStatus: true, Forbidden: true} }, "", ""},
-		"the plugin sees the request wait": {func(u fluxUpgrade) { u.HelmRelease.ReportedOwnerWait = true }, forFlux, wayOut},
+		"Helm was killed in that hook": {func(u fluxUpgrade) {
+			u.Broken = false
+			u.revision.Record.HookWaitsForRestart = true
+			u.Now = noon.Add(time.Hour)
+		}, forFlux, wayOut},
+		"the plugin sees the request wait": {inPlugin(true, forFlux), forFlux, wayOut},
+		"the plugin sees a later wait":     {inPlugin(false, v1alpha1.ReasonQuietPeriod), "", ""},
+		"the plugin sees an earlier wait":  {inPlugin(false, v1alpha1.ReasonOutsideSchedule), forFlux, wayOut},
+		"the plugin may not read the owner": {func(u fluxUpgrade) {
+			u.Owners = gitops.Facts{FromRequestStatus: true}
+			u.ReportedGate = &v1alpha1.Gate{Reason: failed, Message: "as stored"}
+		}, failed, "as stored"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			upgrade := newFluxUpgrade()
