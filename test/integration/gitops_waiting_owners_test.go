@@ -21,9 +21,7 @@ var _ = Describe("An owner that waits for health", func() {
 	type deploy struct {
 		// canary adds web-1 as the canary of web-0.
 		canary, newImage, closedWindow bool
-		// needsOverride leaves web-0 a ready Pod, so that it waits for the canary, which waits for the owner.
-		needsOverride bool
-		unready       int
+		unready                        int
 	}
 	awaitOwners := func(ctx context.Context, namespace string, withCanary bool) {
 		p := selectAllPolicy(namespace)
@@ -61,10 +59,6 @@ var _ = Describe("An owner that waits for health", func() {
 		if d.canary {
 			change(ctx, client.Object(canary), func(w client.Object) { w.GetLabels()[v1alpha1.CanaryLabel] = "true" })
 		}
-		if d.needsOverride {
-			scaleTo(ctx, web, 2)
-			waitForRollouts(ctx, web)
-		}
 		awaitOwners(ctx, namespace, d.canary)
 		for _, w := range c.workloads[:d.unready] {
 			expirePassword(ctx, w)
@@ -81,10 +75,6 @@ var _ = Describe("An owner that waits for health", func() {
 			barrier(ctx, newNamespace(ctx))
 			expectNoStamp(ctx, c.workloads...)
 			change(ctx, project(namespace, "default"), withField(nil, "spec", "syncWindows"))
-		}
-		if d.needsOverride {
-			waitForMessage(ctx, web, v1alpha1.PhaseWaitingForGate, "kubectl kick restart --override")
-			pluginOutput(ctx, "restart", "deployment/web-0", "-n", namespace, "--override")
 		}
 		owner.finish()
 
@@ -107,7 +97,6 @@ var _ = Describe("An owner that waits for health", func() {
 		Entry("an Application, a canary, ready Pods", waitingApplication, deploy{canary: true}),
 		Entry("an Application, a canary, an unready follower", waitingApplication, deploy{canary: true, unready: 1}),
 		Entry("an Application, a canary, both unready", waitingApplication, deploy{canary: true, unready: 2}),
-		Entry("an Application, a canary, a partly unready follower", waitingApplication, deploy{canary: true, unready: 1, needsOverride: true}),
 		Entry("an Application, a closed sync window", waitingApplication, deploy{unready: 1, closedWindow: true}),
 
 		Entry("a Kustomization, ready Pods", waitingKustomization, deploy{}),

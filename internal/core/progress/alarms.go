@@ -97,7 +97,7 @@ func (r *Readiness) PodBeforeGap() string {
 			break
 		}
 		mayBeSlow := r.rollout.isNew(pod.Pod) && !pod.Failing // OverduePod gives it a whole deadline.
-		if failed := r.rollout.isDown(pod.Pod) && !mayBeSlow && !r.mayBeBrieflyUnready(pod.Pod); failed || pod.lostNode {
+		if failed := r.rollout.isDown(pod.Pod) && !mayBeSlow && !r.rollout.mayBeBrieflyUnready(pod.Pod); failed || pod.lostNode {
 			return pod.Name
 		}
 	}
@@ -105,6 +105,6 @@ func (r *Readiness) PodBeforeGap() string {
 }
 
 // mayBeBrieflyUnready reports whether a Pod has only just failed its readiness probe.
-func (r *Readiness) mayBeBrieflyUnready(pod *freshness.Pod) bool {
-	return !pod.Crashing && !pod.StartedAt.IsZero() && wasReady(pod) && r.rollout.Now.Before(pod.NotReadySince.Add(briefUnreadiness))
+func (r *Rollout) mayBeBrieflyUnready(pod *freshness.Pod) bool {
+	return !pod.Crashing && !pod.StartedAt.IsZero() && wasReady(pod) && r.Now.Before(pod.NotReadySince.Add(briefUnreadiness))
 }

@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -38,13 +39,16 @@ func (r *Rollout) isDown(pod *freshness.Pod) bool {
 // hasFailed reports whether a Pod is down in a way that the content of a source may have caused.
 func (r *Rollout) hasFailed(pod *freshness.Pod) bool { return hasReadSources(pod) && r.isDown(pod) }
 
-// StalePodHasFailed reports whether a Pod that lacks one of some changes has failed, on a node that works. If not, it returns when such a
-// Pod may count as failed, zero if all are ready. No event announces that a starting Pod crashes, or has taken too long.
+// StalePodHasFailed reports whether a Pod that lacks one of some changes has failed, on a node that works. While other Pods serve, a brief
+// failure of a probe does not count. It also returns when to check again, because no event announces that an unready Pod has failed.
 func (r *Rollout) StalePodHasFailed(changes freshness.ChangeResults) (failed bool, recheckAt time.Time) {
 	stale := stalePods(changes)
+	serves := slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool { return !pod.NotReady && !pod.Terminating() })
 	for i := range r.Pods {
 		switch pod := &r.Pods[i]; {
 		case !pod.NotReady, !stale[pod.Name], r.NodeOf(pod).NotReady:
+		case serves && r.mayBeBrieflyUnready(pod):
+			recheckAt = timeutil.Earliest(recheckAt, pod.NotReadySince.Add(briefUnreadiness))
 		case r.hasFailed(pod):
 			return true, time.Time{}
 		default:

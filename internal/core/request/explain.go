@@ -31,7 +31,8 @@ func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Se
 	d.Assessment = &explanation.Assessment
 	explanation.GateInput = restartOf(d).gateInput()
 	explanation.Gate = gate.RunChecks(explanation.GateInput)
-	if a.Situation == assess.RestartDuringRollout && explanation.Step.Stamp != "" && explanation.GateInput.OnlyManagerKnows() {
+	looksOpen := explanation.Step.Block == nil || explanation.Step.Block.EndsSoon()
+	if a.Situation == assess.RestartDuringRollout && looksOpen && explanation.GateInput.OnlyManagerKnows() {
 		explanation.Step = Step{Status: *d.before} // During a rollout, only the message shows what blocks the next restart.
 	}
 	if block := gate.Evaluate(explanation.GateInput); block != nil {
