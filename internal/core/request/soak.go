@@ -19,6 +19,9 @@ func (d decision) soak() Step {
 		goal = fmt.Sprintf("stay ready for %s (the soak time)", length)
 	}
 	message := "this workload is a canary, so its new Pods have to " + goal + " before other workloads restart"
+	if d.Restart.Canary == "" { // No workload was waiting when the restart began.
+		message = "this workload is the first with the change, so its new Pods have to " + goal
+	}
 	if d.facts.Policy.Canaries() == 0 && d.facts.HasCanaryLabel {
 		message = textutil.JoinParts(fmt.Sprintf("this workload has the label %s, so its new Pods have to %s", v1alpha1.CanaryLabel, goal),
 			"other workloads wait for it only if their policy sets restart.canary")

@@ -20,6 +20,14 @@ func Changes(list []v1alpha1.SourceChange) freshness.Changes {
 	return changes
 }
 
+// OldestCauseAt returns the time of the oldest listed cause, zero for none.
+func OldestCauseAt(status *v1alpha1.KickRequestStatus) time.Time {
+	if len(status.Causes) == 0 {
+		return time.Time{}
+	}
+	return status.Causes[len(status.Causes)-1].ChangedAt.Time
+}
+
 // Coverage returns the changes that a restart covers. A nil restart covers nothing.
 func Coverage(restart *v1alpha1.Rollout) (coverage freshness.Coverage) {
 	if restart == nil {
