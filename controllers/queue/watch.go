@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -30,6 +31,8 @@ type Rule[K comparable] struct {
 	SkipInitial bool
 	// CreatePriority, if set, returns the priority for the keys of a new object. By default, the initial list gets Background.
 	CreatePriority func(object client.Object, initial bool) int
+	// CreateDelay, if set, returns the delay for those keys. A Feed shows each update as a creation.
+	CreateDelay func(client.Object) time.Duration
 	// UpdateOptions, if set, returns the priority and the delay for the keys of an update.
 	UpdateOptions func(before, after client.Object) priorityqueue.AddOpts
 	// DeletePriority is the priority of the keys of a deleted object.
@@ -61,8 +64,12 @@ func (r Rule[K]) Handler() handler.TypedFuncs[client.Object, K] {
 			} else if e.IsInInitialList {
 				priority = Background
 			}
+			options := priorityqueue.AddOpts{Priority: &priority}
+			if r.CreateDelay != nil {
+				options.After = r.CreateDelay(e.Object)
+			}
 			if !r.SkipInitial || !e.IsInInitialList {
-				r.add(ctx, e.Object, q, priorityqueue.AddOpts{Priority: &priority})
+				r.add(ctx, e.Object, q, options)
 			}
 		},
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q Queue[K]) {

@@ -59,7 +59,7 @@ func awaitPods(in *input, undelivered freshness.ChangeResults) Assessment {
 		return in.needs(NeedDiagnosis)
 	}
 	a.Blocker = progress.Blocker{PodsRefused: absent && in.facts.Diagnosis.PodsRefused, BeforeGap: pods.PodBeforeGap()}
-	a.RecheckAt = in.now.Add(crashRecheckInterval)
+	a.RecheckAt = in.now.Add(in.facts.Rollout.PollInterval(crashRecheckInterval))
 	return a
 }
 

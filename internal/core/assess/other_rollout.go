@@ -131,7 +131,7 @@ func withCrashesOfCanary(in *input, a Assessment) Assessment {
 	}
 	a.Crashing = in.Readiness.Crashing()
 	if in.rollout().NewPodNotReady() {
-		a.RecheckAt = timeutil.Earliest(a.RecheckAt, in.now.Add(crashRecheckInterval))
+		a.RecheckAt = timeutil.Earliest(a.RecheckAt, in.now.Add(in.facts.Rollout.PollInterval(crashRecheckInterval)))
 	}
 	return a
 }

@@ -78,7 +78,7 @@ func assessInProgress(in *input) Assessment {
 	a := in.withProgress(check.Update).until(OwnRollout, check.RecheckAt)
 	a.Crashing = crashing
 	if own.NewPodNotReady() {
-		a.RecheckAt = timeutil.Earliest(a.RecheckAt, in.now.Add(crashRecheckInterval))
+		a.RecheckAt = timeutil.Earliest(a.RecheckAt, in.now.Add(in.facts.Rollout.PollInterval(crashRecheckInterval)))
 	}
 	return withBlocker(in, a)
 }

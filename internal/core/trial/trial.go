@@ -80,9 +80,9 @@ func (d Decision) Trials() (next canary.Trials, recheckAt time.Time) {
 		switch {
 		case trial.Result != v1alpha1.TrialTrying:
 		case !trial.Troubled && d.rollout().NewPodNotReady():
-			recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(startRecheckInterval))
+			recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(d.Facts.Rollout.PollInterval(startRecheckInterval)))
 		default:
-			recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(crashRecheckInterval))
+			recheckAt = timeutil.Earliest(recheckAt, d.Now.Add(d.Facts.Rollout.PollInterval(crashRecheckInterval)))
 		}
 	}
 	return next, recheckAt
