@@ -22,7 +22,8 @@ import (
 // completionTimeout keeps an unreachable cluster from freezing the shell.
 const completionTimeout = "5s"
 
-const completionHelp = `kubectl completes "kubectl kick" if it finds kubectl_complete-kick on the PATH. Create it as a link to the plugin:
+const completionHelp = `kubectl completes "kubectl kick" if it finds kubectl_complete-kick on the PATH.
+Create it as a link to the plugin:
 
   ln -s kubectl-kick "$(dirname "$(command -v kubectl-kick)")/kubectl_complete-kick"
 

@@ -21,23 +21,24 @@ import (
 // explainOptions are the flags of explain.
 type explainOptions struct {
 	selector, format string
+	all              bool
 	namespaces       namespaceFlags
 }
 
 func newExplain(p *plugin) *cobra.Command {
 	var options explainOptions
 	cmd := &cobra.Command{
-		Use:   "explain (KIND/NAME | secret/NAME | configmap/NAME | pod/NAME | -l SELECTOR)",
+		Use:   "explain (KIND/NAME | secret/NAME | configmap/NAME | pod/NAME | -l SELECTOR | --all)",
 		Short: "Explain the state of a workload, or which Pods use a Secret or ConfigMap",
 		Long: "Shows the state of a workload, the reason, and what you can do. The evidence follows: when its Secrets and ConfigMaps\n" +
 			"changed, which Pods have the new values, what blocks a restart, and the last restarts. The command runs the same\n" +
 			"checks as KICK, with your permissions, and lists what it could not read. It changes nothing.\n\n" +
-			"For a Secret or ConfigMap, it shows every Pod, workload and CronJob that uses it. For a Pod, it shows every Secret and\n" +
+			"For a Secret or ConfigMap, it shows the Pods, workloads and CronJobs that use it. For a Pod, it shows every Secret and\n" +
 			"ConfigMap that the Pod uses. These two forms also work in a cluster without KICK.\n\n" + scan.NotCheckedHelp,
 		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json\n" +
 			"  kubectl kick explain secret/db -A\n  kubectl kick explain -l team=shop -A",
 		Args: func(cmd *cobra.Command, arguments []string) error {
-			if options.selector != "" {
+			if options.selector != "" || options.all {
 				return cobra.MaximumNArgs(2)(cmd, arguments)
 			}
 			return cobra.RangeArgs(1, 2)(cmd, arguments)
@@ -64,7 +65,7 @@ func newExplain(p *plugin) *cobra.Command {
 		if selection.NamesSourceOrPod(arguments) {
 			return explainSourceOrPod(cmd, p, arguments, options)
 		}
-		if options.selector != "" {
+		if options.selector != "" || options.all {
 			return p.withSession(func(ctx context.Context, s *session.Session, _ []string) error {
 				return explainSelected(ctx, s, arguments, options)
 			})(cmd, arguments)
@@ -75,14 +76,15 @@ func newExplain(p *plugin) *cobra.Command {
 		return explainWorkload(cmd, arguments)
 	}
 	cmd.Flags().StringVarP(&options.selector, "selector", "l", "", "Explain the workloads with these labels; -o json prints an array")
-	options.namespaces.addTo(cmd, "With -l, a Secret, ConfigMap or Pod, check all namespaces")
+	cmd.Flags().BoolVar(&options.all, "all", false, "Explain all workloads, as with -l")
+	options.namespaces.addTo(cmd, "With -l, --all, a Secret, ConfigMap or Pod, check all namespaces")
 	formatFlag(cmd, &options.format, formatText, formatJSON, formatYAML)
 	return cmd
 }
 
 // explainSelected explains each workload that the labels select.
 func explainSelected(ctx context.Context, s *session.Session, kinds []string, options explainOptions) error {
-	selected, err := selection.Parse(s.Namespace, kinds, options.selector, false)
+	selected, err := selection.Parse(s.Namespace, kinds, options.selector, options.all)
 	if err != nil {
 		return err
 	}
@@ -138,8 +140,8 @@ func withHealth(report explain.Report, key workload.Key, current connection.Heal
 
 // explainSourceOrPod explains a source or a Pod. It also explains a deleted source while Pods refer to that source.
 func explainSourceOrPod(cmd *cobra.Command, p *plugin, arguments []string, options explainOptions) error {
-	if options.selector != "" {
-		return errors.New("-l selects workloads: remove it, or run kubectl kick scan with the same arguments")
+	if options.selector != "" || options.all {
+		return errors.New("-l selects workloads, as does --all: remove it, or run kubectl kick scan with the same arguments")
 	}
 	query, err := selection.ParseQuery("explain", arguments)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
-// namespaceFlags choose the namespaces of scan, explain, wait and restart.
+// namespaceFlags choose the namespaces of the everyday commands.
 type namespaceFlags struct {
 	all      bool
 	names    namespaceList

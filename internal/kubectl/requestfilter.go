@@ -34,7 +34,7 @@ type requestFilter struct {
 type filterInput struct {
 	command, selector string
 	arguments         []string
-	allNamespaces     bool
+	namespaces        connection.Namespaces
 }
 
 func newRequestFilter(ctx context.Context, s *session.Session, in filterInput) (f *requestFilter, err error) {
@@ -45,9 +45,15 @@ func newRequestFilter(ctx context.Context, s *session.Session, in filterInput) (
 	if err := f.parseArguments(in.command, in.arguments); err != nil || f.selector.Empty() {
 		return f, err
 	}
-	all, err := s.Workloads().InNamespace(ctx, string(s.In(in.allNamespaces)))
-	for _, w := range all {
-		f.selected[w.Key] = f.selector.Matches(w.Labels())
+	namespaces, err := s.Resolve(ctx, in.namespaces)
+	for _, namespace := range namespaces {
+		all, err := s.Workloads().InNamespace(ctx, namespace)
+		if err != nil {
+			return nil, err
+		}
+		for _, w := range all {
+			f.selected[w.Key] = f.selector.Matches(w.Labels())
+		}
 	}
 	return f, err
 }

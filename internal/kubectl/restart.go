@@ -43,7 +43,7 @@ func newRestart(p *plugin) *cobra.Command {
 	var options restartOptions
 	cmd := &cobra.Command{
 		Use:   "restart (KIND/NAME... | KIND[,KIND] [NAME...] | -l SELECTOR | --all | secret/NAME | configmap/NAME)",
-		Short: "Ask KICK to restart workloads, or those with an old value of a Secret or ConfigMap",
+		Short: "Restart workloads, or those with an old value of a Secret or ConfigMap",
 		Long:  restartHelp,
 		Example: "  kubectl kick restart deployment/web --reason \"new licence\" --wait\n" +
 			"  kubectl kick restart secret/db --namespaces shop,billing --override --wait\n" +

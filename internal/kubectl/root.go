@@ -32,9 +32,17 @@ var errSilentExit = errors.New("")
 // Run runs the plugin and returns its exit code.
 func Run(ctx context.Context, version string, streams genericiooptions.IOStreams, arguments []string) int {
 	ctrl.SetLogger(logr.Discard())
+	return RunWith(ctx, connection.Open, version, streams, arguments)
+}
+
+// Opener connects to the cluster that the flags name.
+type Opener func(flags *genericclioptions.ConfigFlags, version string) (*connection.Cluster, error)
+
+// RunWith is Run with another way to connect, such as to a simulated cluster.
+func RunWith(ctx context.Context, open Opener, version string, streams genericiooptions.IOStreams, arguments []string) int {
 	streams.Out = escapingWriter{streams.Out}
 	streams.ErrOut = escapingWriter{streams.ErrOut}
-	root := newRoot(version, streams)
+	root := newRoot(open, version, streams)
 	root.SetArgs(expandVersionFlag(root, arguments))
 	err := root.ExecuteContext(logr.NewContext(ctx, logr.Discard())) // client-go would log a response that a timeout cuts off.
 	switch {
@@ -53,11 +61,12 @@ type plugin struct {
 	flags         *genericclioptions.ConfigFlags
 	version       string
 	kickNamespace string
+	open          Opener
 }
 
 // connect opens a connection and finds KICK's namespace, unless --kick-namespace names it.
 func (p *plugin) connect(ctx context.Context) (*session.Session, error) {
-	cluster, err := connection.Open(p.flags, p.version)
+	cluster, err := p.open(p.flags, p.version)
 	if err != nil {
 		return nil, err
 	}
@@ -114,15 +123,15 @@ func newVersion(p *plugin) *cobra.Command {
 	return cmd
 }
 
-const rootExamples = `  kubectl kick scan -A                              # Which Pods have old values? Works without KICK.
-  kubectl kick status -A                            # Which restarts are waiting, running or failed?
-  kubectl kick explain deployment/web -n shop       # Why does this workload restart, or not?
-  kubectl kick wait secret/db --expect key=FILE     # Wait until every Pod has the new value.
-  kubectl kick restart deployment/web -n shop       # Restart a workload when its policies allow it.
-  kubectl kick preview -f policy.yaml               # What would this policy do?`
+const rootExamples = `  kubectl kick scan -A                           # Which Pods have old values? Works without KICK.
+  kubectl kick status -A                         # Which restarts are waiting, running or failed?
+  kubectl kick explain deployment/web -n shop    # Why does this workload restart, or not?
+  kubectl kick wait secret/db --expect key=FILE  # Wait until every Pod has the new value.
+  kubectl kick restart deployment/web -n shop    # Restart a workload when its policies allow it.
+  kubectl kick preview -f policy.yaml            # What would this policy do?`
 
-func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command {
-	p := &plugin{Console: session.Console{IOStreams: streams}, flags: genericclioptions.NewConfigFlags(true), version: version}
+func newRoot(open Opener, version string, streams genericiooptions.IOStreams) *cobra.Command {
+	p := &plugin{Console: session.Console{IOStreams: streams}, flags: genericclioptions.NewConfigFlags(true), version: version, open: open}
 	root := &cobra.Command{
 		Use:   "kubectl-kick",
 		Short: "Inspect and request restarts by KICK",

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
@@ -98,7 +99,7 @@ func TestStatusOmitsUnrequestedWorkloads(t *testing.T) {
 		want      string
 	}{
 		"one workload":                 {statusOptions{}, []string{"deployment/web"}, "There is no KickRequest for deployment/web in namespace shop. For its state, run: kubectl kick explain deployment/web -n shop\n"},
-		"one workload, all namespaces": {statusOptions{allNamespaces: true}, []string{"deploy", "web"}, "There is no KickRequest for deployment/web in any namespace.\n"},
+		"one workload, all namespaces": {statusOptions{namespaces: namespaceFlags{all: true}}, []string{"deploy", "web"}, "There is no KickRequest for deployment/web in any namespace.\n"},
 		"all of the namespace":         {statusOptions{}, nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -125,13 +126,13 @@ func TestStatusListsFailedRestartsWithoutAFlagOnlyInTables(t *testing.T) {
 	}
 	cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).
 		WithObjects(ended("broken", v1alpha1.PhaseFailed), ended("fine", v1alpha1.PhaseSucceeded)).Build()
-	for options, want := range map[statusOptions][2]bool{
+	for options, want := range map[*statusOptions][2]bool{
 		{format: formatText}: {true, false}, {format: formatWide}: {true, false}, {format: formatText, ended: true}: {true, true},
 		{format: formatJSON}: {false, false}, {format: formatYAML}: {false, false}, {format: formatJSON, ended: true}: {true, true},
 		{format: formatJSON, failed: true}: {true, false}, {format: formatText, failed: true}: {true, false},
 	} {
 		var out bytes.Buffer
-		if err := showStatus(t.Context(), plugintest.NewSession(cluster, time.Unix(0, 0), &out, &out), options, nil); err != nil {
+		if err := showStatus(t.Context(), plugintest.NewSession(cluster, time.Unix(0, 0), &out, &out), *options, nil); err != nil {
 			t.Fatal(err)
 		}
 		if got := [2]bool{strings.Contains(out.String(), "broken"), strings.Contains(out.String(), "fine")}; got != want {
@@ -245,5 +246,21 @@ func TestUntilNamesWhatHasYetToHappen(t *testing.T) {
 		if got := untilColumn(&v1alpha1.KickRequestStatus{Gate: &gate}, time.Unix(0, 0)); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestAWatchPrintsARowOnlyIfMoreThanItsAgeDiffers(t *testing.T) {
+	var out strings.Builder
+	table := &statusTable{tabWriter: noopFlusher{&out}}
+	now := time.Unix(1e9, 0)
+	r := plugintest.Request("web", v1alpha1.PhaseExecuting)
+	r.Status.Conditions = requeststatus.Conditions(r.Status.Phase, v1alpha1.ReasonRollingOut, 0)
+	r.Status.LatestObservedDependencyChange = new(metav1.NewMicroTime(now))
+	for i, remaining := range []int32{90, 90, 60} {
+		r.Status.Progress = &v1alpha1.Progress{Remaining: remaining}
+		table.add(r, now.Add(time.Duration(i)*time.Minute))
+	}
+	if strings.Count(out.String(), "0 old Pods are") != 2 {
+		t.Error(&out)
 	}
 }

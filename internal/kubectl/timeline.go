@@ -1,14 +1,17 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/session"
@@ -17,7 +20,7 @@ import (
 
 func newTimeline(p *plugin) *cobra.Command {
 	var (
-		allNamespaces    bool
+		namespaces       namespaceFlags
 		since            time.Duration
 		format, selector string
 	)
@@ -31,40 +34,54 @@ func newTimeline(p *plugin) *cobra.Command {
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
+			in := namespaces.selected(s.Namespace)
+			s = s.InNamespace(cmp.Or(cmp.Or(in.Names...), s.Namespace))
 			filter, err := newRequestFilter(ctx, s, filterInput{
-				command: "timeline", arguments: arguments, selector: selector, allNamespaces: allNamespaces,
+				command: "timeline", arguments: arguments, selector: selector, namespaces: in,
 			})
 			if err != nil {
 				return err
 			}
 			filter.inHistory = true
-			list, err := s.Requests(ctx, allNamespaces)
+			lists, err := s.RequestsIn(ctx, in)
 			if err != nil {
 				return err
 			}
 			policies, _, _ := s.ReadablePolicies(ctx) // The timeline works without them.
-			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !filter.matches(ctx, &r) })
+			requests := slices.DeleteFunc(lists.Sorted(), func(r v1alpha1.KickRequest) bool { return !filter.matches(ctx, &r) })
 			for i := range requests {
 				s.ResolveCanaryName(ctx, &requests[i])
 			}
-			var events corev1.EventList // The roles view and edit do not cover events.k8s.io.
-			if err := s.Client.List(ctx, &events, s.In(allNamespaces)); apierrors.IsForbidden(err) {
-				s.PrintErrLine("Not seen: events, which you may not list; the timeline only uses KickRequests.")
-			} else if err != nil {
-				return fmt.Errorf("list the events: %w", err)
+			events, err := eventsIn(ctx, s, slices.Sorted(maps.Keys(lists)))
+			if err != nil {
+				return err
 			}
 			from := s.Now().Add(-since)
 			if since == 0 {
 				from = timeline.EarliestStart(requests, s.Now().Add(-24*time.Hour))
 			}
-			result := timeline.Of(requests, events.Items, from, s.Now())
+			result := timeline.Of(requests, events, from, s.Now())
 			result.UsePolicies(s.Namespace, policies)
 			return write(p.Out, format, result, result.WriteText)
 		}),
 	}
-	cmd.Flags().BoolVarP(&allNamespaces, "all-namespaces", "A", false, "Include all namespaces")
+	namespaces.addTo(cmd, "Include all namespaces")
 	cmd.Flags().StringVarP(&selector, "selector", "l", "", "Show the workloads with these labels")
 	durationFlag(cmd, &since, "since", 0, "How far to go back, such as 2h or 7d (default: a day, or the oldest recorded restart)")
 	formatFlag(cmd, &format, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd
+}
+
+func eventsIn(ctx context.Context, s *session.Session, namespaces []string) (events []corev1.Event, err error) {
+	for _, namespace := range namespaces {
+		var list corev1.EventList // The roles view and edit do not cover events.k8s.io.
+		if err := s.Client.List(ctx, &list, client.InNamespace(namespace)); apierrors.IsForbidden(err) {
+			s.PrintErrLine("Not seen: events, which you may not list; the timeline only uses KickRequests.")
+			return nil, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("list the events: %w", err)
+		}
+		events = append(events, list.Items...)
+	}
+	return events, nil
 }

@@ -94,7 +94,7 @@ func flagUsages(flags *pflag.FlagSet) string {
 		}
 		shown.AddFlag(&copied)
 	})
-	return shown.FlagUsages()
+	return shown.FlagUsagesWrapped(text.Width)
 }
 
 func newOptions(p *plugin) *cobra.Command {
@@ -112,7 +112,9 @@ func newOptions(p *plugin) *cobra.Command {
 func configureUsage(root *cobra.Command) {
 	root.SetUsageTemplate(usageTemplate)
 	root.SetFlagErrorFunc(withUsage)
+	root.Long = text.Reflow(root.Long)
 	for _, cmd := range root.Commands() {
+		cmd.Long = text.Reflow(cmd.Long)
 		if count := cmd.Args; count != nil && !takesMultipleArgs(cmd) {
 			cmd.Args = cobra.MatchAll(requireFlags, withArgumentErrors(count))
 		}

@@ -6,12 +6,14 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/klog/v2"
 
+	"github.com/kick-dev/kick/internal/kubectl/text"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
 
@@ -94,7 +96,7 @@ func TestCompletionWithoutCluster(t *testing.T) {
 
 func TestTheHelpListsEveryCommandOnce(t *testing.T) {
 	_, help, _ := runCommandLine(t, "--help")
-	for _, cmd := range newRoot("", genericiooptions.NewTestIOStreamsDiscard()).Commands() {
+	for _, cmd := range newRoot(nil, "", genericiooptions.NewTestIOStreamsDiscard()).Commands() {
 		if strings.Count(help, "\n  "+cmd.Name()+" ") != 1 {
 			t.Errorf("%s is not in exactly one group", cmd.Name())
 		}
@@ -120,6 +122,23 @@ func TestHelpShowsSwitchesAsUsersTypeThem(t *testing.T) {
 	for line, want := range map[string]string{"wait --help": "--strict  ", "options": "--insecure-skip-tls-verify  ", "restart --help": "docs/gate.md"} {
 		if _, out, _ := runCommandLine(t, line); !strings.Contains(out, want) || strings.Contains(out, "|false") || strings.Contains(out, "default false") {
 			t.Errorf("%s prints:\n%s", line, out)
+		}
+	}
+}
+
+func TestTheProseOfTheHelpFitsATerminal(t *testing.T) {
+	commands := []string{""}
+	for _, group := range commandGroups {
+		commands = append(commands, group.names...)
+	}
+	for _, command := range commands {
+		var out strings.Builder
+		Run(t.Context(), "test", genericiooptions.IOStreams{Out: &out}, strings.Fields(command+" --help"))
+		for line := range strings.SplitSeq(out.String(), "\n") {
+			tooLong := len(line) > text.Width && !strings.HasPrefix(line, "  kubectl ")
+			if tooLong || regexp.MustCompile(`^\S.* kubectl( kick)?$`).MatchString(line) {
+				t.Errorf("%s: %s", command, line)
+			}
 		}
 	}
 }

@@ -94,6 +94,9 @@ func (f *valueFiles) readOldValue(reader *valueReader) (*credential.Search, erro
 		return nil, errors.New("the flag is repeated: run the command once for each value")
 	}
 	value, err := reader.read(f.oldValue[0])
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w\n  in a retry, restore the file of the first attempt: the Secret may have the new value by now", err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ type waitOptions struct {
 	selector, format string
 	namespaces       namespaceFlags
 	keys             []string
-	strict           bool
+	strict, all      bool
 	timeout          time.Duration
 	changedSince     pastTime
 	values           valueFiles
@@ -38,7 +38,7 @@ KICK cannot see every client: see kubectl kick scan --help.`
 func newWait(p *plugin) *cobra.Command {
 	var options waitOptions
 	cmd := &cobra.Command{
-		Use:   "wait (KIND/NAME... | secret/NAME | configmap/NAME | [KIND[,KIND]] -l SELECTOR)",
+		Use:   "wait (KIND/NAME... | secret/NAME | configmap/NAME | [KIND[,KIND]] -l SELECTOR | --all)",
 		Short: "Wait until workloads, or all Pods that use a Secret or ConfigMap, are up to date",
 		Long:  waitHelp,
 		Example: "  kubectl kick wait secret/db --expect password=new.txt --old-value-file old.txt --state rotation.json\n" +
@@ -64,6 +64,7 @@ func newWait(p *plugin) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVarP(&options.selector, "selector", "l", "", "Wait for the workloads with these labels")
+	flags.BoolVar(&options.all, "all", false, "Wait for all managed workloads; with --strict, an unmanaged one is an error")
 	options.namespaces.addTo(cmd, "Check all namespaces")
 	keysFlag(cmd, &options.keys, "The rotated `keys`; keys that changed with them count too")
 	options.values.addExpectTo(cmd)
@@ -78,13 +79,15 @@ func newWait(p *plugin) *cobra.Command {
 // workloads parses the arguments. A kind without names is an error, because otherwise an empty variable in a script would select every
 // workload of that kind.
 func (o waitOptions) workloads(namespace string, arguments []string) (selection.Workloads, error) {
-	if len(arguments) == 0 && o.selector == "" {
-		return selection.Workloads{}, errors.New("wait needs a workload, such as deployment/web, or -l SELECTOR")
+	if len(arguments) == 0 && o.selector == "" && !o.all {
+		return selection.Workloads{}, errors.New("wait needs a workload, such as deployment/web, or -l SELECTOR or --all")
 	}
-	selected, err := selection.Parse(namespace, arguments, "", len(arguments) == 0)
+	selected, err := selection.Parse(namespace, arguments, "", o.all || len(arguments) == 0)
 	switch named := len(selected.Named) > 0; {
 	case err != nil:
 		return selected, err
+	case o.all && o.selector != "":
+		return selected, errors.New("--all cannot be combined with -l: remove one of them")
 	case named && o.selector != "":
 		return selected, errors.New("names cannot be combined with -l: remove the names or the flag")
 	case len(o.keys) > 0:
@@ -94,7 +97,7 @@ func (o waitOptions) workloads(namespace string, arguments []string) (selection.
 	case named:
 		return selected.InNamespaces(o.namespaces.selected(namespace))
 	}
-	if selected.Labels, err = selection.ParseSelector(o.selector); err == nil && selected.Labels.Empty() {
+	if selected.Labels, err = selection.ParseSelector(o.selector); err == nil && selected.Labels.Empty() && !o.all {
 		err = errors.New("the names of the workloads are missing: write KIND/NAME, such as deployment/web, or -l SELECTOR")
 	}
 	selected.Namespaces = o.namespaces.selected(namespace)
@@ -109,6 +112,9 @@ func (o waitOptions) forSource(arguments []string) bool {
 
 // source reads the arguments of such a wait.
 func (o waitOptions) source(arguments []string) (scan.Query, error) {
+	if o.all {
+		return scan.Query{}, errors.New("a wait for a Secret, ConfigMap or value checks every Pod that uses it: remove --all")
+	}
 	if len(arguments) == 0 {
 		if len(o.values.expect)+len(o.keys) > 0 || o.changedSince != (pastTime{}) {
 			return scan.Query{}, errors.New("--expect, --key and --changed-since need a Secret or ConfigMap: add secret/NAME")
@@ -130,7 +136,7 @@ func (o waitOptions) source(arguments []string) (scan.Query, error) {
 func (o waitOptions) resolve(now time.Time) (wait.Options, error) {
 	since, err := o.changedSince.resolve(now)
 	return wait.Options{
-		StartedAt: now, Since: since, Keys: o.keys, Strict: o.strict,
+		StartedAt: now, Since: since, Keys: o.keys, Strict: o.strict, OnlyManaged: o.all && !o.strict,
 		Unrelated: o.values.unrelated, StateFile: o.values.state, NamespacesChosen: o.namespaces.chosen(),
 	}, err
 }

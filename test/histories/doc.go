@@ -38,6 +38,7 @@
 //	generator     draws those histories; generator_features lists what only some of them have, generator_epilogue their last steps
 //	rotation      a rotation with its mishaps; rotation_commands and rotation_pipeline have what its user runs
 //	combinations  the table of ordinary combinations; guide is its user, who runs the pipeline of the manual
+//	scene         25 workloads of some age, on which scene_output runs the plugin; -update rewrites testdata
 //	scenario      the helpers of all other files, whose tests have a fixed sequence of events
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.

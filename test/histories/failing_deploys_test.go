@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -88,10 +90,12 @@ func TestARevertHealsUnderAHelmReleaseWheneverItDoesWithoutGitOps(t *testing.T) 
 func TestAfterARollbackARotationWaitsUntilAPodHasFailed(t *testing.T) {
 	s := afterRollback(t)
 	s.rotate("2")
+	s.c.advance(time.Minute)
+	s.w.live()[1].failProbe(30 * time.Second)
 	s.c.advance(time.Hour)
 	s.expectMessage(v1alpha1.ReasonOutOfSync)
 	s.w.live()[0].failProbe(time.Hour)
-	s.c.advance(time.Minute)
+	s.c.advance(90 * time.Second)
 	s.expectRestarts(1)
 	s.expectFresh()
 }
@@ -107,6 +111,21 @@ func TestAPodThatNeverBecomesReadyEndsTheWaitForItsOwnerWithoutAnEvent(t *testin
 	s.expectMessage(v1alpha1.ReasonOutOfSync)
 	s.c.advance(40 * time.Second)
 	s.expectRestarts(1)
+}
+
+func TestAPartlyUnreadyWorkloadThatWaitsForAHealthyCanaryHearsOfTheOverride(t *testing.T) {
+	s := recreating(t)
+	canary := s.c.create(workloadKey{v1alpha1.Deployment, "canary"}, workloadSpec{replicas: 1}, fastTiming)
+	canary.labelAsCanary()
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
+	ch := s.installHelmRelease(canary)
+	s.w.live()[0].failProbe(time.Hour)
+	ch.upgrade(ch.commitOf("2"))
+	s.c.advance(2 * time.Minute)
+	s.expectAwaitingCanary("kubectl kick restart --override")
+	s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice", Override: true})
+	s.c.advance(2 * time.Minute)
+	s.expectRestarts(2)
 }
 
 func TestADeadNodeDoesNotEndTheWaitForAnOwner(t *testing.T) {
@@ -157,7 +176,7 @@ func TestACorrectionThatWaitsAtTheGateIsNamed(t *testing.T) {
 			s.c.advance(20 * time.Second)
 			s.expectMessage("a newer change of secret/db has to wait")
 			s.expectMessage("is suspended")
-			if advice := s.advice(); !strings.Contains(advice, "spec.suspend: false") {
+			if advice := (terminal{c: s.c, editor: true}).run("explain " + s.w.key.String()); !strings.Contains(advice, "To do:  set spec.suspend") {
 				s.Errorf("explain advises: %s", advice)
 			}
 		})

@@ -146,7 +146,7 @@ func TestOnDeleteAdvisesWaitingForTheLastNewPod(t *testing.T) {
 		before := s.advice()
 		s.w.timing.stuck = true
 		s.replacePod(5 * time.Minute)
-		if after := s.advice(); !strings.HasPrefix(before, "delete") || !strings.HasPrefix(after, "wait") {
+		if after := s.advice(); !strings.HasPrefix(before, "delete") || !strings.HasPrefix(after, "keep the ready Pods") {
 			s.Errorf("explain advises %q, and then %q", before, after)
 		}
 	})
@@ -173,7 +173,7 @@ func TestOnDeleteAdvisesKeepingAnUnreadyOldPodWhileANewOneCrashes(t *testing.T) 
 		s.replacePod(5 * time.Minute)
 		s.w.live()[0].failProbe(10 * time.Second)
 		s.c.advance(3 * time.Second)
-		if advice := s.advice(); !strings.HasPrefix(advice, "wait") {
+		if advice := s.advice(); !strings.HasPrefix(advice, "keep the ready Pods") {
 			s.Errorf("explain advises %q", advice)
 		}
 	})

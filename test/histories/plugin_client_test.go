@@ -56,6 +56,9 @@ type pluginClient struct {
 	afterPodList func()
 }
 
+// RESTMapper knows no kind, so the plugin does not ask for the Leases, which the model leaves out.
+func (pluginClient) RESTMapper() meta.RESTMapper { return meta.NewDefaultRESTMapper(nil) }
+
 func (p pluginClient) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
 	if p.editor && key.Namespace == kickNamespace {
 		return errForbidden

@@ -16,6 +16,8 @@ type podPages struct {
 	expired bool
 	// served counts the pages, and largest is the most Pods that one had.
 	served, largest int
+	// wideLists counts the lists that need more than one page.
+	wideLists int
 }
 
 // cut turns a whole list into the wanted page.
@@ -32,6 +34,9 @@ func (p *podPages) cut(list *corev1.PodList, wanted *client.ListOptions) error {
 	if limit := int(wanted.Limit); limit > 0 && len(list.Items) > limit {
 		if p.rests == nil {
 			p.rests = map[string][]corev1.Pod{}
+		}
+		if wanted.Continue == "" {
+			p.wideLists++
 		}
 		list.Continue = strconv.Itoa(p.served)
 		p.rests[list.Continue] = list.Items[limit:]

@@ -123,11 +123,13 @@ func (w *workload) createPod(r *revision, ordinal int) {
 
 // createReplica creates a Pod of a ReplicaSet.
 func (w *workload) createReplica(r *revision) {
-	ordinal := 0
-	for slices.ContainsFunc(podsOf(w.live(), r), func(p *pod) bool { return p.ordinal == ordinal }) {
-		ordinal++
+	taken := make([]bool, len(w.pods)+1)
+	for _, p := range podsOf(w.live(), r) {
+		if p.ordinal < len(taken) {
+			taken[p.ordinal] = true
+		}
 	}
-	w.createPod(r, ordinal)
+	w.createPod(r, slices.Index(taken, false))
 }
 
 // bind schedules the Pod to its node.

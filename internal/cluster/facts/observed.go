@@ -111,7 +111,7 @@ func (g *Gathering) observe(reference sourceref.Reference, metadata *metav1.Part
 		observed.UncheckedKeys = append(observed.UncheckedKeys, reference)
 	}
 	readState, keys := ReadStateOf(g.Facts.Policy, reference, metadata, record)
-	readState.addTo(observed)
+	readState.AddTo(observed)
 	if likely := g.likelyTimeOfContent(reference, metadata, record); likely.Before(readState.ChangedAt) {
 		observed.LikelyTimes = observed.LikelyTimes.Merge(freshness.Changes{name: likely})
 	}

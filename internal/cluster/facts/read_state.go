@@ -126,8 +126,8 @@ func ReadStateOf(
 	return readState, keys
 }
 
-// addTo records the change of a source, if one concerns the workload.
-func (r SourceReadState) addTo(observed *assess.Observed) {
+// AddTo records the change of a source, if one concerns the workload.
+func (r SourceReadState) AddTo(observed *assess.Observed) {
 	if r.Forbidden {
 		observed.ForbiddenSecrets = append(observed.ForbiddenSecrets, r.Source.DisplayName())
 	}
@@ -156,7 +156,7 @@ func (r SourceReadState) addTo(observed *assess.Observed) {
 func ObservedIn(readStates []SourceReadState) *assess.Observed {
 	observed := newObserved()
 	for _, readState := range readStates {
-		readState.addTo(&observed)
+		readState.AddTo(&observed)
 	}
 	return &observed
 }

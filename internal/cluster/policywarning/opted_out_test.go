@@ -1,6 +1,7 @@
 package policywarning
 
 import (
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -22,11 +23,12 @@ func TestAPolicyIsWarnedIfItFollowsASourceThatReloaderLeavesOut(t *testing.T) {
 		annotations annotations
 		discovery   v1alpha1.Discovery
 		warns       bool
+		names       string
 	}{
 		"no annotation":        {},
 		"all sources":          {annotations: annotations{r.Auto: "true"}},
 		"switched off":         {annotations: annotations{r.Auto: "false"}, warns: true},
-		"a partial list":       {annotations: annotations{r.SecretReload: "db"}, warns: true},
+		"a partial list":       {annotations: annotations{r.SecretReload: "db"}, warns: true, names: "for configmap/settings"},
 		"a complete list":      {annotations: annotations{r.SecretReload: "db, other", r.ConfigMapReload: "set.*"}},
 		"a list beside auto":   {annotations: annotations{r.SecretReload: "other", r.Auto: "true"}},
 		"one kind":             {annotations: annotations{r.SecretAuto: "true"}, warns: true},
@@ -47,6 +49,8 @@ func TestAPolicyIsWarnedIfItFollowsASourceThatReloaderLeavesOut(t *testing.T) {
 		checked.Spec.Discovery = tc.discovery
 		if got := warnOptedOut(parse(t, checked), []*workload.Workload{w}, func(workload.Key) bool { return true }); (len(got) > 0) != tc.warns {
 			t.Errorf("%s: the warnings are %q", name, got)
+		} else if tc.warns && !strings.Contains(got[0], tc.names) {
+			t.Errorf("%s: the warning lacks %q: %s", name, tc.names, got[0])
 		}
 	}
 }

@@ -38,6 +38,15 @@ func (w Wait) DependsOnHelm() bool {
 	return slices.Contains([]Wait{HelmInProgress, ReleaseFailed, SyncInProgress, OutOfSync}, w)
 }
 
+// TimeEnds reports whether a state with this reason ends without anybody's help, as long as no Pod fails.
+func TimeEnds(reason string) bool {
+	return slices.Contains([]string{
+		v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonQuietPeriod, v1alpha1.ReasonMinInterval,
+		v1alpha1.ReasonConcurrencyLimit, v1alpha1.ReasonRolloutInProgress, v1alpha1.ReasonStamping, v1alpha1.ReasonRollingOut,
+		v1alpha1.ReasonSoaking,
+	}, reason)
+}
+
 // WaitFor returns the wait with the given reason.
 func WaitFor(reason string) Wait { return waits[reason] }
 

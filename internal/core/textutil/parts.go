@@ -14,6 +14,9 @@ func JoinParts(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" }), partSeparator)
 }
 
+// Parts undoes JoinParts.
+func Parts(message string) []string { return strings.Split(message, partSeparator) }
+
 // FirstPart returns what a table shows of a message.
 func FirstPart(message string) string {
 	first, _, _ := strings.Cut(message, partSeparator)

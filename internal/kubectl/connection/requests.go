@@ -1,8 +1,10 @@
 package connection
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -54,4 +56,32 @@ func (c *Cluster) Requests(ctx context.Context, allNamespaces bool) (*v1alpha1.K
 		return nil, fmt.Errorf("list KickRequests: %w", err)
 	}
 	return list, nil
+}
+
+// RequestLists holds the requests by namespace. The empty namespace stands for all.
+type RequestLists map[string]*v1alpha1.KickRequestList
+
+// RequestsIn lists the requests of some namespaces.
+func (c *Cluster) RequestsIn(ctx context.Context, selected Namespaces) (RequestLists, error) {
+	namespaces, err := c.Resolve(ctx, selected)
+	lists := RequestLists{}
+	for _, namespace := range namespaces {
+		lists[namespace] = &v1alpha1.KickRequestList{}
+		if err := c.Client.List(ctx, lists[namespace], client.InNamespace(namespace)); err != nil {
+			return nil, fmt.Errorf("list KickRequests: %w", err)
+		}
+	}
+	return lists, err
+}
+
+// Sorted returns all requests, by namespace and name.
+func (l RequestLists) Sorted() []v1alpha1.KickRequest {
+	all := []v1alpha1.KickRequest{}
+	for _, list := range l {
+		all = append(all, list.Items...)
+	}
+	slices.SortFunc(all, func(a, b v1alpha1.KickRequest) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
+	return all
 }

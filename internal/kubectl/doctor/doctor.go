@@ -108,9 +108,25 @@ func Run(ctx context.Context, in Input) []Result {
 			c.report(Skipped, "", "KICK is switched off")
 			continue
 		}
+		if c.notInstalled && !c.hasLeftovers(ctx) {
+			c.report(Skipped, "", withoutKICK)
+			continue
+		}
 		check.run(ctx, c)
 	}
 	return c.results
+}
+
+// withoutKICK is the detail of most checks if there is no manager. The text shows it once.
+const withoutKICK = "KICK is not installed"
+
+// hasLeftovers reports whether the current check matters without a manager. A webhook that is still registered can refuse writes.
+func (c *checker) hasLeftovers(ctx context.Context) bool {
+	if c.check != "Webhooks" {
+		return false
+	}
+	registered, _ := registeredWebhooks(ctx, c)
+	return len(registered) > 0
 }
 
 // needReplica names the checks that can only fail while KICK is switched off.
@@ -186,8 +202,14 @@ func WriteText(out io.Writer, results []Result) error {
 	w := text.NewWriter(out)
 	counts := map[Status]int{}
 	w.Table(func(row func(cells ...string)) {
-		for _, result := range results {
+		for i, result := range results {
 			counts[result.Status]++
+			if result.Detail == withoutKICK {
+				if i == len(results)-1 {
+					row(statusLabels[Skipped], "Other checks", withoutKICK)
+				}
+				continue
+			}
 			row(statusLabels[result.Status], cmp.Or(titles[result.Check], result.Check), result.Detail)
 			if result.Fix != "" {
 				row("", "", "→ "+result.Fix)

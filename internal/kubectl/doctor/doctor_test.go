@@ -269,9 +269,10 @@ var cases = map[string]struct {
 			_ = unstructured.SetNestedSlice(crd.Object, versions, "spec", "versions")
 		}
 	}, false, []string{"a different schema", "helm upgrade also updates the CRDs"}},
-	"no manager": {func(_ *testing.T, h *fakeCluster) { removeObject[*appsv1.Deployment](h) }, true, []string{"KICK is not installed", "helm install kick"}},
-	"elsewhere":  {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Namespace = "tools" }, true, []string{"it is installed in namespace tools", "--kick-namespace"}},
-	"no replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 0 }, true, []string{"0/2 replicas", "describe pods"}},
+	"no manager":  {func(_ *testing.T, h *fakeCluster) { removeObject[*appsv1.Deployment](h) }, true, []string{"KICK is not installed", "helm install kick"}},
+	"uninstalled": {func(_ *testing.T, h *fakeCluster) { h.objects = nil }, true, []string{" 1 problem,"}},
+	"elsewhere":   {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Namespace = "tools" }, true, []string{"it is installed in namespace tools", "--kick-namespace"}},
+	"no replica":  {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 0 }, true, []string{"0/2 replicas", "describe pods"}},
 	"another name": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Labels = map[string]string{"app.kubernetes.io/name": "restarter"} // by nameOverride
 		get[*appsv1.Deployment](h).Status.ReadyReplicas = 0

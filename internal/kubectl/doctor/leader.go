@@ -22,14 +22,11 @@ func checkLeader(ctx context.Context, c *checker) {
 		return
 	}
 	fix := fmt.Sprintf("check KICK's logs: kubectl -n %s logs -l %s", c.Namespace, c.podSelector())
-	if c.notInstalled {
-		fix = "install KICK"
-	}
 	leader, err := health.ReadLeader(ctx, c.Client, c.Namespace)
 	if c.reportError(err, "the leader election Lease") {
 		return
 	}
-	settingUnknown := c.manager == nil && !c.notInstalled
+	settingUnknown := c.manager == nil
 	if settingUnknown && leader.Absent(c.Now()) && c.AskForHealth != nil {
 		_, answer := c.AskForHealth()
 		switch found := answer.WithoutLeader(); {

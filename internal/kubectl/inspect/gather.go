@@ -24,11 +24,16 @@ import (
 // Gather reads all facts of a workload, including the ones that only explain the decision. ForbiddenReads in the result leaves out the
 // inspector's own list.
 func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (explain.Input, error) {
+	return i.gather(ctx, target, nil)
+}
+
+// gather takes KICK's answer in place of the ledger, unless that answer is nil.
+func (i *Inspector) gather(ctx context.Context, target *workload.Workload, answer readStatesBySource) (explain.Input, error) {
 	kickRequest, err := i.cluster.Request(ctx, target)
 	if err != nil {
 		return explain.Input{}, err
 	}
-	known := &records{Inspector: i, request: kickRequest, written: map[sourceref.Source]*metav1.PartialObjectMetadata{}}
+	known := &records{Inspector: i, request: kickRequest, answer: answer, written: map[sourceref.Source]*metav1.PartialObjectMetadata{}}
 	sources := &sourceStates{records: known, bySource: map[sourceref.Source]explain.SourceState{}}
 	resolver := i.Resolver()
 	resolver.Records = known
@@ -40,7 +45,7 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	if err := sources.read(ctx, resolver, target); err != nil {
 		return explain.Input{}, err
 	}
-	r := &factReader{Inspector: i, target: target, request: kickRequest}
+	r := &factReader{Inspector: i, target: target, request: kickRequest, answer: answer}
 	gathered, err := r.read(ctx, resolver)
 	if err != nil {
 		return explain.Input{}, err
@@ -51,7 +56,7 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
 		Settings: Settings(i.installed), Request: kickRequest, Facts: gathered,
 		SourceStates: sources.bySource, ForbiddenReads: append(r.notes, sources.forbiddenKinds()...),
-		ChangesFromRequest: known.fromRequest > 0, WrittenSinceRequest: known.writtenSinceRequest,
+		ChangesFromRequest: known.fromRequest > 0, WrittenSinceRequest: known.writtenSinceRequest, ChangesFromKICK: answer != nil,
 		LedgerForbidden: ledgerForbidden, SourceForbidden: sources.anyForbidden, NearMisses: sources.nearMisses,
 		Warnings: sources.warnings, PodsForbidden: r.podsForbidden, ForbiddenPolicyReads: i.policies.forbiddenReads,
 	}, nil
@@ -62,6 +67,7 @@ type factReader struct {
 	*Inspector
 	target  *workload.Workload
 	request *v1alpha1.KickRequest
+	answer  readStatesBySource
 	notes   []string
 	// others are the requests that the user may see, once they are listed.
 	others map[workload.Key]*v1alpha1.KickRequest
@@ -85,7 +91,7 @@ func (r *factReader) read(ctx context.Context, resolver *facts.Resolver) (assess
 		g.Facts.Denial = r.denial()
 	}
 	err := g.GatherAll(ctx, r.request, func(name facts.Read, fetch func() error) error { return r.intercept(ctx, g, name, fetch) })
-	if !r.HasLedger() {
+	if !r.HasLedger() && r.answer == nil {
 		g.Facts.NeverRead = nil // Only the ledger shows whether KICK has read a source.
 	}
 	return g.Facts, err
@@ -97,6 +103,7 @@ func (r *factReader) intercept(ctx context.Context, g *facts.Gathering, name fac
 	switch name {
 	case facts.ReadWorkload:
 		err := fetch()
+		r.answer.complete(&g.Facts.Observed)
 		r.notes = append(r.notes, r.policies.forbiddenReads...)
 		return err
 	case facts.ReadOwners:
@@ -201,7 +208,7 @@ func (r *factReader) readOwners(ctx context.Context, gathered *assess.Facts, fet
 // noteMissingLedger notes how a forbidden ledger limits the report. It returns true if no change time is known.
 func (r *factReader) noteMissingLedger(gathered assess.Facts, fromRequest int) (ledgerForbidden bool) {
 	switch {
-	case r.HasLedger() || r.isPreview() || !gathered.Policy.Managed():
+	case r.HasLedger() || r.answer != nil || r.isPreview() || !gathered.Policy.Managed():
 	case fromRequest > 0:
 		r.note("without the ledger, the change times come from the workload's KickRequest")
 	case len(gathered.References) > len(gathered.ForbiddenSecrets):

@@ -41,6 +41,8 @@ type Inspector struct {
 	argoRollouts *workload.LiveArgoRollouts
 	// previewRequests holds the requests of all workloads during a preview.
 	previewRequests map[workload.Key]*v1alpha1.KickRequest
+	// unanswered is true once a question to KICK has failed. Each further one could take until its timeout.
+	unanswered bool
 	// ForbiddenReads lists what the user may not read of the installation.
 	ForbiddenReads []string
 }
@@ -90,11 +92,13 @@ func (i *Inspector) ReloadLedger(ctx context.Context) error {
 
 // Report gathers everything about a workload and explains what KICK decides.
 func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (explain.Report, error) {
-	input, err := i.Gather(ctx, target)
+	input, err := i.gather(ctx, target, i.askInPlaceOfLedger(ctx, target))
 	if err != nil {
 		return explain.Report{}, err
 	}
-	input.ForbiddenReads = slices.Concat(i.ForbiddenReads, input.ForbiddenReads)
+	if !input.ChangesFromKICK { // Otherwise the user needs nothing of KICK's namespace.
+		input.ForbiddenReads = slices.Concat(i.ForbiddenReads, input.ForbiddenReads)
+	}
 	i.cluster.ResolveCanaryName(ctx, input.Request)
 	report := explain.Of(input)
 	if !i.installed.Watches(target.Key.Namespace) {

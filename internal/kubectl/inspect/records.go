@@ -16,6 +16,7 @@ import (
 type records struct {
 	*Inspector
 	request *v1alpha1.KickRequest
+	answer  readStatesBySource
 	// written is the metadata of the sources that exist and that the user may read.
 	written map[sourceref.Source]*metav1.PartialObjectMetadata
 	// fromRequest counts the change times that come from the request instead of the ledger.
@@ -24,8 +25,11 @@ type records struct {
 	writtenSinceRequest []string
 }
 
-// Get implements facts.Records. It uses the ledger, or the request if the ledger cannot be read.
+// Get implements facts.Records. It uses the ledger, or else KICK's answer, or else the request.
 func (r *records) Get(key source.Key) *sourcerecord.Record {
+	if r.answer != nil {
+		return r.answer.record(key.Source)
+	}
 	if r.ledger != nil {
 		if record := r.ledger.Get(key); record != nil || !r.isPreview() {
 			return record

@@ -142,7 +142,7 @@ var exclusionDetails = map[policy.Exclusion]string{
 func (s *sourceStates) recorded(key source.Key, metadata *metav1.PartialObjectMetadata) explain.SourceState {
 	record := s.records.Get(key)
 	switch {
-	case record == nil && s.records.ledger == nil:
+	case record == nil && s.records.ledger == nil && s.records.answer == nil:
 		return explain.SourceState{Status: explain.Forbidden, Detail: "its change time is in the ledger"}
 	case record == nil:
 		return explain.SourceState{Status: explain.NeverRead, Detail: "KICK has not read it yet"}

@@ -103,7 +103,7 @@ func (i *inventory) allNotes() []string {
 	}
 	if i.csiPods > 0 {
 		notes = append(notes, "The CSI volumes of "+textutil.Plural(i.csiPods, "Pod", "Pods")+" are not checked: "+
-			"to check them, run kubectl kick explain on the workloads")
+			"KICK checks them only under a policy with discovery.secretsStoreCSI: Follow")
 	}
 	return notes
 }

@@ -241,13 +241,21 @@ func (r *Report) sort() {
 	r.NotUnpacked = sortedPlaces(r.NotUnpacked)
 	for _, source := range r.Sources {
 		slices.SortFunc(source.Consumers, func(a, b Consumer) int {
-			return cmp.Or(a.State.Compare(b.State), cmp.Compare(a.Owner, b.Owner))
+			return cmp.Or(a.State.Compare(b.State), a.rank()-b.rank(), cmp.Compare(a.Owner, b.Owner))
 		})
 	}
 	slices.SortFunc(r.Sources, func(a, b Source) int {
 		return cmp.Or(a.State.Compare(b.State), a.rank()-b.rank(), a.Time().Compare(b.Time()),
 			cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
+}
+
+// rank puts the consumers that need the user first.
+func (c *Consumer) rank() int {
+	if c.Restart.Automatic {
+		return 1
+	}
+	return 0
 }
 
 // rank puts Secrets before ConfigMaps, and last the ConfigMaps that nearly every Pod mounts.

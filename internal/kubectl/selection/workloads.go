@@ -64,6 +64,7 @@ func Parse(namespace string, arguments []string, selector string, all bool) (sel
 	if selected.Labels, err = ParseSelector(selector); err != nil {
 		return selected, err
 	}
+	arguments = withoutRequestNames(arguments)
 	byFlags := all || !selected.Labels.Empty()
 	switch {
 	case all && selector != "":
@@ -171,8 +172,9 @@ func (s *Workloads) checkArgoRolloutsListable(ctx context.Context, cluster *conn
 	return err
 }
 
-// ParseWorkload reads KIND/NAME or KIND NAME.
+// ParseWorkload reads KIND/NAME, KIND NAME, or the name of a KickRequest.
 func ParseWorkload(namespace string, arguments []string) (workload.Key, error) {
+	arguments = withoutRequestNames(arguments)
 	text := strings.Join(arguments, "/")
 	kind, name, found := strings.Cut(text, "/")
 	withoutGroup, _, _ := strings.Cut(kind, ".")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/kick-dev/kick/internal/cluster/health"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -23,7 +24,7 @@ func (s *Session) ReportHealth(ctx context.Context, namespaces ...string) (stop 
 	ctx, cancel := context.WithCancel(ctx)
 	var polling sync.WaitGroup
 	polling.Go(func() {
-		for Sleep(ctx, health.PublishInterval/2) {
+		for began := time.Now(); Sleep(ctx, max(health.PublishInterval/2, Backoff(time.Since(began)))); {
 			if current := s.Health(ctx, namespaces...); ctx.Err() == nil {
 				shown = s.printNew(shown, HealthWarnings(current))
 			}

@@ -11,8 +11,11 @@ import (
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 )
 
-// PollInterval is the time between two rounds of checks.
+// PollInterval is the shortest time between two rounds of checks.
 const PollInterval = time.Second
+
+// Backoff is the time between two rounds of a command that has been waiting for so long: a fifth of that, and at most a minute.
+func Backoff(waited time.Duration) time.Duration { return min(waited/5, time.Minute) }
 
 // apiServerStartupGrace is how long any error is retried after an outage. A starting API server denies requests until it has loaded the
 // RBAC roles.

@@ -43,7 +43,7 @@ func (w *Writer) List(heading string, items []string) {
 		w.Line("\n%s", heading)
 	}
 	for _, item := range items {
-		w.Line("  - %s", item)
+		w.Parts(listMarker, item)
 	}
 }
 

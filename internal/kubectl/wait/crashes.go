@@ -1,6 +1,9 @@
 package wait
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
@@ -13,6 +16,15 @@ func crashesSuffix(crashes revocation.Crashes) string {
 		suffix += "; ready for less than a minute after a container restart, and may be crashing: " + textutil.JoinShort(crashes.Restarted)
 	}
 	return suffix
+}
+
+// withCrashes adds the crashed Pods that a request's message does not name already.
+func withCrashes(message string, crashes revocation.Crashes) string {
+	words := strings.FieldsFunc(message, func(r rune) bool { return strings.ContainsRune(" ,;:()", r) })
+	others := func(pods []string) []string {
+		return slices.DeleteFunc(slices.Clone(pods), func(pod string) bool { return slices.Contains(words, pod) })
+	}
+	return message + crashesSuffix(revocation.Crashes{Crashing: others(crashes.Crashing), Restarted: others(crashes.Restarted)})
 }
 
 // crashWarning is for a wait that succeeds beside such Pods.

@@ -30,7 +30,7 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	if err := w.resume(ctx, state); err != nil {
 		return nil, err
 	}
-	w.announce()
+	continues := w.state.Found
 	r, err := w.checkAfterRead(ctx)
 	if err != nil {
 		return nil, err
@@ -39,6 +39,7 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 		return nil, err
 	}
 	obstacles := r.Obstacles()
+	w.announce(continues)
 	r.search.Next = ""
 	switch {
 	case len(obstacles) == 0:
@@ -52,8 +53,8 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	case obstacles.Has(revocation.NeverFound):
 		reasons := append([]string{shapeHints[options.OldValue.Shape()]}, r.sentences(obstacles)...)
 		if wasFinished {
-			reasons = append(reasons, options.StateFile+" is of a finished rotation: only if the files are still those of that rotation, "+
-				"go on with kubectl kick wait")
+			reasons = slices.Insert(reasons, 0, options.StateFile+" is of a finished rotation: "+
+				"only if the files are still those of that rotation, go on with kubectl kick wait")
 		} else {
 			reasons = append(reasons, statefile.LostAdvice...)
 		}
@@ -65,12 +66,12 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 }
 
 // announce says what the scan takes for granted, because a retry that has lost one of its files looks like a good run.
-func (w *sourceWait) announce() {
+func (w *sourceWait) announce(continues bool) {
 	switch {
-	case w.state.Found:
+	case continues:
 		w.PrintErrLine("This scan continues the rotation that began at %s, so --old-value-file must have the same value as then. "+
 			"For a new rotation, use a new --state.", text.UTC(w.state.BeganAt))
-	case len(w.goal.Unrelated) > 0:
+	case len(w.goal.Unrelated) > 0 && w.memory.Found:
 		w.PrintErrLine("This scan begins a new rotation, and assumes that you have not replaced the value anywhere yet.")
 	}
 }
@@ -86,6 +87,8 @@ func (r *round) stepAfterScan(stateFile string) (step string) {
 			step += "replace the Pods that KICK will not restart, "
 		}
 		step += "and "
+	} else if first := r.search.UserStep(); first != "" {
+		step = first + "; then "
 	}
 	return step + "run kubectl kick wait with --state " + stateFile
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -36,15 +37,16 @@ type checkResult struct {
 	// step is a short form of the line of an unfinished wait, empty for none.
 	step    string
 	crashes revocation.Crashes
+	pods    []freshness.Pod
 }
 
 // progress is what an unfinished wait prints.
 func (r checkResult) progress() string {
-	return cmp.Or(r.step, r.line) + crashesSuffix(r.crashes)
+	return withCrashes(cmp.Or(r.step, r.line), r.crashes)
 }
 
 // state describes an unfinished wait in full, for a timeout.
-func (r checkResult) state() string { return r.line + crashesSuffix(r.crashes) }
+func (r checkResult) state() string { return withCrashes(r.line, r.crashes) }
 
 func deliveredResult(input explain.Input, reviewed review.Review, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{

@@ -37,6 +37,8 @@ type Options struct {
 	Keys []string
 	// Strict makes a Pod that cannot be verified an error.
 	Strict bool
+	// OnlyManaged skips the workloads that no policy selects at the start. Otherwise they fail the wait.
+	OnlyManaged bool
 	// Sleep passes the time between two checks, and returns false if the context ends first. The default is session.Sleep.
 	Sleep func(context.Context, time.Duration) bool
 }

@@ -1,0 +1,176 @@
+package histories
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/requestview"
+	"github.com/kick-dev/kick/internal/testing/golden"
+)
+
+func TestWhatThePluginPrintsOnAClusterOfRealSizeAndAge(t *testing.T) {
+	for name, play := range map[string]func(s *scenario, canary *workload){
+		"quiet-day": func(*scenario, *workload) {},
+		"rollout": func(s *scenario, _ *workload) {
+			s.w.timing.startup = 40 * time.Second
+			s.rotate("2")
+		},
+		"closed-window": func(s *scenario, _ *workload) {
+			s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Schedule = atNight })
+			s.rotate("2")
+		},
+		"crashing-canary": func(s *scenario, canary *workload) {
+			canary.labelAsCanary()
+			s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Restart.Canary = 1 })
+			s.rotate("2" + string(crashes))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, canary := newScene(t, widePods)
+			play(s, canary)
+			s.c.advance(80 * time.Second)
+			admin := terminal{c: s.c}
+			editor := terminal{c: s.c, editor: true}
+			var transcript strings.Builder
+			for _, command := range []string{
+				"status --namespaces shop,billing", "explain deployment/web", "explain deployment-api", "explain secret/db", "scan",
+			} {
+				output := admin.run(command)
+				fmt.Fprintf(&transcript, "$ kubectl kick %s\n%s\n", command, output)
+				answer, _, _ := strings.Cut(output, "\n\n")
+				if seen := editor.run(command); !strings.HasPrefix(seen, answer) {
+					fmt.Fprintf(&transcript, "$ kubectl kick %s # with the role edit\n%s\n", command, seen)
+				}
+			}
+			for i, form := range []waitCommand{s.w.waitForIt, canary.waitForIt, waitForDB} {
+				output, _, err := admin.wait(form, 0)
+				if seen, _, editorErr := editor.wait(form, 0); seen != output || (err == nil) != (editorErr == nil) {
+					t.Errorf("an editor's wait says %s%v, want %s%v", seen, editorErr, output, err)
+				}
+				target := []string{"deployment/web", "deployment/api", "secret/db"}[i]
+				fmt.Fprintf(&transcript, "$ kubectl kick wait %s --strict\n%s(%s)\n\n", target, output, endOf(output, err))
+			}
+			golden.Compare(t, name, transcript.String())
+		})
+	}
+}
+
+func endOf(progress string, err error) string {
+	switch {
+	case err == nil:
+		return "exit code 0"
+	case progress != "":
+		return "still waiting"
+	default:
+		return "exit code 1: " + err.Error()
+	}
+}
+
+func TestExplainIsAsShortForAThousandPods(t *testing.T) {
+	var lines []int
+	for _, pods := range []int32{widePods, 1000} {
+		s, _ := newScene(t, pods)
+		s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Schedule = atNight })
+		for _, source := range podLayouts[fiveSources].sources() {
+			s.c.write(source, map[string]string{passwordKey: contentMark + "-2"})
+		}
+		s.c.advance(time.Minute)
+		lines = append(lines, strings.Count(terminal{c: s.c}.run("explain deployment/web"), "\n"))
+		if listed := strings.Count(terminal{c: s.c}.run("explain deployment/web -o json"), "before the change"); listed != 5*int(pods) {
+			t.Errorf("the JSON has %d lines for %d Pods", listed, pods)
+		}
+	}
+	if lines[0] > 45 || lines[0] != lines[1] {
+		t.Errorf("explain prints %v lines", lines)
+	}
+}
+
+func TestANewRequestNamesOnlyTheSourceThatChanged(t *testing.T) {
+	for name, block := range map[string]func(*scenario){
+		"a window":       func(s *scenario) { s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Schedule = atNight }) },
+		"a dry run":      func(s *scenario) { s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.DryRun = true }) },
+		"a pause":        func(s *scenario) { s.w.pauseRollouts() },
+		"a stuck deploy": func(s *scenario) { s.w.deployUnready() },
+		"a deploy that brings the change": func(s *scenario) {
+			s.c.after(3*time.Second, func() { s.w.updateSpec(func(spec *workloadSpec) { spec.id.image++ }) })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, _ := newScene(t, 2)
+			block(s)
+			s.rotate("2")
+			for range 30 {
+				s.c.advance(time.Second)
+				if causes := requestview.Causes(&s.c.objects.request(s.w.key).Status); causes != "secret/db" {
+					t.Fatalf("%s because of %s", s.c.describeRequest(s.w), causes)
+				}
+			}
+		})
+	}
+}
+
+func TestACrashingDeployGetsItsPodNamedOnceAndNoAdviceToWait(t *testing.T) {
+	s, _ := newScene(t, 2)
+	s.rotate("2" + string(crashes))
+	s.c.advance(2 * time.Second)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.image++ })
+	s.c.advance(3 * time.Minute)
+	pod := s.w.live()[2].name
+	if advice := s.advice(); !strings.Contains(advice, "kubectl logs pod/"+pod) {
+		t.Errorf("explain advises: %s", advice)
+	}
+	if output, _, _ := (terminal{c: s.c}).wait(s.w.waitForIt, 0); strings.Count(output, pod) != 1 {
+		t.Errorf("wait says: %s", output)
+	}
+}
+
+func TestWaitForAllSkipsUnmanagedWorkloadsUnlessItIsStrict(t *testing.T) {
+	s, canary := newScene(t, 2)
+	canary.labelAsCanary()
+	s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Discovery.WorkloadSelector.MatchLabels = canary.labels })
+	for command, want := range map[string]string{
+		"wait --all":                               "",
+		"wait --all --strict":                      "is not managed",
+		"wait daemonset --all":                     "KICK manages none",
+		"wait deployment":                          "names of the workloads are missing",
+		"wait deployment/api --all":                "cannot be combined",
+		"wait secret/db --all":                     "remove --all",
+		"wait kickrequest.kick.dev/deployment-api": "",
+		"wait kr deployment-api":                   "",
+		"wait deployment deployment-api":           "deployment-api",
+		"explain --all":                            "",
+	} {
+		output := terminal{c: s.c}.run(command)
+		if _, failure, failed := strings.Cut(output, "error: "); failed != (want != "") || !strings.Contains(failure, want) {
+			t.Errorf("%s: %s", command, output)
+		}
+	}
+}
+
+func TestEachScanOfARotationSaysWhereItStands(t *testing.T) {
+	s, _ := newScene(t, 2)
+	t.Chdir(t.TempDir())
+	const files = " --old-value-file old.txt --unrelated configmap/* --state rotation.json"
+	expect := func(command, pattern string) {
+		t.Helper()
+		if output := (terminal{c: s.c}).run(command + files); !regexp.MustCompile(pattern).MatchString(output) {
+			t.Errorf("want %s in:\n%s", pattern, output)
+		}
+	}
+	expect("scan", "in a retry, restore the file")
+	must(s, os.WriteFile("old.txt", []byte(s.c.content(db).data[passwordKey]), 0o600))
+	expect("scan", "^This scan begins a new rotation.*\n.*USED BY\n.* and 15 more\n")
+	s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Suspend = true })
+	s.rotate("2")
+	s.c.advance(time.Minute)
+	expect("scan", "Next: .*spec.suspend: false")
+	s.setScenePolicy(func(*v1alpha1.ClusterKickPolicySpec) {})
+	s.c.advance(time.Hour)
+	expect("wait secret/db", "no Pod in namespace shop has an old value")
+	expect("scan", "(?s)^No Secret.*is of a finished rotation")
+}
