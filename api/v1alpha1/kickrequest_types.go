@@ -58,8 +58,8 @@ type ManualRestart struct {
 	Reason string `json:"reason,omitempty"`
 
 	// override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-	// canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-	// Argo Rollout, or the concurrency limits.
+	// canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+	// or the concurrency limits.
 	//
 	// To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
 	// permission. Defaults to false.

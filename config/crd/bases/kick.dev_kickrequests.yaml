@@ -103,8 +103,8 @@ spec:
                   override:
                     description: |-
                       override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                      canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                      Argo Rollout, or the concurrency limits.
+                      canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                      or the concurrency limits.
 
                       To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                       permission. Defaults to false.
@@ -567,8 +567,8 @@ spec:
                             override:
                               description: |-
                                 override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                                canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                                Argo Rollout, or the concurrency limits.
+                                canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                                or the concurrency limits.
 
                                 To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                                 permission. Defaults to false.
@@ -679,8 +679,8 @@ spec:
                           override:
                             description: |-
                               override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                              Argo Rollout, or the concurrency limits.
+                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                              or the concurrency limits.
 
                               To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                               permission. Defaults to false.
@@ -1003,8 +1003,8 @@ spec:
                           override:
                             description: |-
                               override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                              Argo Rollout, or the concurrency limits.
+                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                              or the concurrency limits.
 
                               To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                               permission. Defaults to false.
@@ -1115,8 +1115,8 @@ spec:
                         override:
                           description: |-
                             override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                            canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                            Argo Rollout, or the concurrency limits.
+                            canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                            or the concurrency limits.
 
                             To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                             permission. Defaults to false.
@@ -1427,8 +1427,8 @@ spec:
                     override:
                       description: |-
                         override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                        canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                        Argo Rollout, or the concurrency limits.
+                        canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                        or the concurrency limits.
 
                         To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                         permission. Defaults to false.

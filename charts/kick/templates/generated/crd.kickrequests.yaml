@@ -108,8 +108,8 @@ spec:
                   override:
                     description: |-
                       override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                      canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                      Argo Rollout, or the concurrency limits.
+                      canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                      or the concurrency limits.
 
                       To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                       permission. Defaults to false.
@@ -572,8 +572,8 @@ spec:
                             override:
                               description: |-
                                 override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                                canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                                Argo Rollout, or the concurrency limits.
+                                canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                                or the concurrency limits.
 
                                 To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                                 permission. Defaults to false.
@@ -684,8 +684,8 @@ spec:
                           override:
                             description: |-
                               override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                              Argo Rollout, or the concurrency limits.
+                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                              or the concurrency limits.
 
                               To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                               permission. Defaults to false.
@@ -1008,8 +1008,8 @@ spec:
                           override:
                             description: |-
                               override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                              Argo Rollout, or the concurrency limits.
+                              canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                              or the concurrency limits.
 
                               To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                               permission. Defaults to false.
@@ -1120,8 +1120,8 @@ spec:
                         override:
                           description: |-
                             override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                            canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                            Argo Rollout, or the concurrency limits.
+                            canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                            or the concurrency limits.
 
                             To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                             permission. Defaults to false.
@@ -1432,8 +1432,8 @@ spec:
                     override:
                       description: |-
                         override lets the restart also bypass closed windows, all GitOps checks, a Helm upgrade in progress, PodDisruptionBudgets and
-                        canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks for an
-                        Argo Rollout, or the concurrency limits.
+                        canaries. It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the downtime and eviction checks,
+                        or the concurrency limits.
 
                         To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                         permission. Defaults to false.
