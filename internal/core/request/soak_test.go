@@ -217,3 +217,15 @@ func TestALabelAloneClaimsNoWaitingWorkloads(t *testing.T) {
 		t.Error(message)
 	}
 }
+
+func TestASoakSpeaksOfOtherWorkloadsOnlyIfSomeWait(t *testing.T) {
+	for role, awaited := range map[string]bool{"": false, "restarts first, as the canary": true} {
+		f := soaking(t)
+		f.manage(false, v1alpha1.Restart{Canary: 1, CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}})
+		f.status.CurrentRollout.Canary = role
+		f.expectAfter(1, v1alpha1.ReasonSoaking)
+		if message := f.status.Ready().Message; strings.Contains(message, "other workloads") != awaited {
+			t.Errorf("with the role %q, the message is %q", role, message)
+		}
+	}
+}

@@ -143,7 +143,7 @@ func NotWatched(namespace string) error {
 // PolicyReaderHint says how a user gets the permission to read ClusterKickPolicies. The chart gives the roles and the Deployment the same
 // name prefix.
 func (m *Manager) PolicyReaderHint() string {
-	role := "kick-cluster-view (the default name; you do not need the role if KICK is installed with watchNamespaces)"
+	role := "kick-cluster-view (the default name, and you do not need the role if KICK is installed with watchNamespaces)"
 	if m != nil {
 		role = m.Deployment.Name + "-cluster-view"
 	}

@@ -149,7 +149,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		},
 		"a correction for Pods that crash": {
 			[]edit{managed, crashing, corrected},
-			"KICK (PodsCrashing; a newer change may fix the Pods)", "kubectl kick wait secret/db -n shop",
+			"KICK (PodsCrashing, but a newer change may fix the Pods)", "kubectl kick wait secret/db -n shop",
 		},
 		"a newer change that only a running Pod lacks": {
 			[]edit{managed, crashing, scheduled(210), corrected},
