@@ -97,7 +97,8 @@ var _ = Describe("kubectl kick scan", func() {
 		out := pluginOutput(ctx, "scan", "-A")
 		GinkgoWriter.Println(out)
 		Expect(out).To(And(MatchRegexp(namespace+` +secret/db +written \S+ ago +deployment/web +1/1 +old if changed\n`),
-			Not(ContainSubstring("settings")), HaveSuffix("Next: only if the write to secret/db changed a value: kubectl rollout restart deployment/web -n "+namespace+"\n")))
+			Not(ContainSubstring("settings")),
+			MatchRegexp(`Next: only if the write to secret/db changed a value:\s+kubectl rollout restart deployment/web -n `+namespace+`\n$`)))
 		Expect(out).NotTo(ContainSubstring("RESTARTED BY"))
 		Expect(pluginFails(ctx, "scan", "-A", "--exit-code", "-o", "json")).To(And(ContainSubstring(`"old"`), Not(ContainSubstring(secretValue))))
 		Expect(bed.Audit().Events(testbed.AuditFilter{From: mark, Match: func(e testbed.AuditEvent) bool {
