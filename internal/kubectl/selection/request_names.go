@@ -12,11 +12,13 @@ import (
 
 // withoutRequestNames turns the names of KickRequests, such as deployment-web or kickrequest/deployment-web, into KIND/NAME.
 func withoutRequestNames(arguments []string) (converted []string) {
+	prefix := ""
 	if len(arguments) > 1 && isRequestKind(arguments[0]) {
+		prefix = arguments[0] + "/"
 		arguments = arguments[1:]
 	}
 	for _, argument := range arguments {
-		converted = append(converted, cmp.Or(workloadOfRequest(argument), argument))
+		converted = append(converted, cmp.Or(workloadOfRequest(prefix+argument), prefix+argument))
 	}
 	if len(converted) > 0 && !strings.Contains(converted[0], "/") { // In KIND NAME, the name is that of a workload.
 		return arguments

@@ -84,9 +84,12 @@ func Parse(namespace string, arguments []string, selector string, all bool) (sel
 	return selected, err
 }
 
+// anyName stands in for a name where only the kind is checked.
+const anyName = "*"
+
 func (s *Workloads) addKinds(namespace, kinds string, names []string) error {
 	for kind := range strings.SplitSeq(kinds, ",") {
-		key, err := ParseWorkload(namespace, []string{kind, "*"})
+		key, err := ParseWorkload(namespace, []string{kind, anyName})
 		if err != nil {
 			return err
 		}
@@ -184,6 +187,8 @@ func ParseWorkload(namespace string, arguments []string) (workload.Key, error) {
 		return workload.Key{}, fmt.Errorf("%q has no workload name: write %s/NAME", text, kind)
 	case len(arguments) > 1 && strings.Contains(arguments[0], "/"):
 		return workload.Key{}, fmt.Errorf("%q is one argument too many: name a single workload", arguments[1])
+	case isRequestKind(kind) && name != "" && name != anyName:
+		return workload.Key{}, fmt.Errorf("%q is not the name of a KickRequest: write one such as deployment-web", name)
 	case !found || name == "" || strings.Contains(name, "/"):
 		return workload.Key{}, fmt.Errorf("%q is not a workload: write KIND/NAME, such as deployment/web", strings.Join(arguments, " "))
 	case !ok:
