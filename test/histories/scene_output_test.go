@@ -143,6 +143,8 @@ func TestWaitForAllSkipsUnmanagedWorkloadsUnlessItIsStrict(t *testing.T) {
 		"wait kickrequest.kick.dev/deployment-api": "",
 		"wait kr deployment-api":                   "",
 		"wait deployment deployment-api":           "deployment-api",
+		"restart kr deployment --dry-run":          "not the name of a KickRequest",
+		"explain kickrequest/api":                  "not the name of a KickRequest",
 		"explain --all":                            "",
 	} {
 		output := terminal{c: s.c}.run(command)
@@ -173,4 +175,32 @@ func TestEachScanOfARotationSaysWhereItStands(t *testing.T) {
 	s.c.advance(time.Hour)
 	expect("wait secret/db", "no Pod in namespace shop has an old value")
 	expect("scan", "(?s)^No Secret.*is of a finished rotation")
+}
+
+func TestExplainDoubtsAPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
+	const onlyKeyB = 10
+	s, _ := newScene(t, 2)
+	s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
+	rotateKeyA := func(value string) { s.c.write(db, map[string]string{"a": contentMark + value, "b": contentMark}) }
+	rotateKeyA("-2")
+	s.c.advance(48 * time.Hour)
+	s.w.pauseRollouts()
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = onlyKeyB })
+	for _, want := range []string{"is up to date", "uses other keys"} {
+		s.c.advance(time.Minute)
+		for _, editor := range []bool{false, true} {
+			if output := (terminal{c: s.c, editor: editor}).run("explain deployment/web"); !strings.Contains(output, want) {
+				t.Errorf("want %q in:\n%s", want, output)
+			}
+		}
+		rotateKeyA("-3")
+	}
+}
+
+func TestExplainSendsAnEditorToDoctorIfKICKDoesNotAnswer(t *testing.T) {
+	s, _ := newScene(t, 2)
+	s.c.managers[0].stop()
+	if output := (terminal{c: s.c, editor: true}).run("explain deployment/web"); !regexp.MustCompile("To do: .*doctor").MatchString(output) {
+		t.Error(output)
+	}
 }

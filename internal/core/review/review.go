@@ -100,6 +100,9 @@ func onlyInPods(facts *assess.Facts) (sources []sourceref.Source) {
 	return slices.Compact(sources)
 }
 
+// OtherKeysMessage describes what StaleForOtherKeys finds.
+const OtherKeysMessage = "KICK only follows the keys that the Pod template uses, but a Pod from before the last change uses other keys"
+
 // StaleForOtherKeys reports whether a Pod may lack a change of keys that it reads and the template does not. Under granularity Key such a
 // change is not among those of the workload.
 func (r Review) StaleForOtherKeys(source sourceref.Source, changedAt time.Time) bool {

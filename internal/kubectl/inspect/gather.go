@@ -59,6 +59,7 @@ func (i *Inspector) gather(ctx context.Context, target *workload.Workload, answe
 		ChangesFromRequest: known.fromRequest > 0, WrittenSinceRequest: known.writtenSinceRequest, ChangesFromKICK: answer != nil,
 		LedgerForbidden: ledgerForbidden, SourceForbidden: sources.anyForbidden, NearMisses: sources.nearMisses,
 		Warnings: sources.warnings, PodsForbidden: r.podsForbidden, ForbiddenPolicyReads: i.policies.forbiddenReads,
+		ChangesOfAnyKey: known.changesOfAnyKey(target.Key.Namespace, &gathered.Observed),
 	}, nil
 }
 

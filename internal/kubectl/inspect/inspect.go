@@ -5,6 +5,7 @@ package inspect
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -41,8 +42,8 @@ type Inspector struct {
 	argoRollouts *workload.LiveArgoRollouts
 	// previewRequests holds the requests of all workloads during a preview.
 	previewRequests map[workload.Key]*v1alpha1.KickRequest
-	// unanswered is true once a question to KICK has failed. Each further one could take until its timeout.
-	unanswered bool
+	// askErr is the error of a question to KICK. No further question follows, because each could take until its timeout.
+	askErr error
 	// ForbiddenReads lists what the user may not read of the installation.
 	ForbiddenReads []string
 }
@@ -99,6 +100,7 @@ func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (expl
 	if !input.ChangesFromKICK { // Otherwise the user needs nothing of KICK's namespace.
 		input.ForbiddenReads = slices.Concat(i.ForbiddenReads, input.ForbiddenReads)
 	}
+	input.NoResponse = errors.Is(i.askErr, ErrNoResponse)
 	i.cluster.ResolveCanaryName(ctx, input.Request)
 	report := explain.Of(input)
 	if !i.installed.Watches(target.Key.Namespace) {

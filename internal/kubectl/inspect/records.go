@@ -8,6 +8,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -23,6 +25,21 @@ type records struct {
 	fromRequest int
 	// writtenSinceRequest are the sources among those that were written later than the request shows.
 	writtenSinceRequest []string
+}
+
+// changesOfAnyKey returns when the sources that KICK follows by key last changed, also in keys that the workload does not use.
+func (r *records) changesOfAnyKey(namespace string, observed *assess.Observed) freshness.Changes {
+	last := freshness.Changes{}
+	for name := range observed.Keys {
+		last[name] = r.answer[name].LastChange
+		if r.ledger == nil {
+			continue
+		}
+		if record := r.ledger.Get(source.Key{Namespace: namespace, Source: name}); record != nil {
+			last[name] = record.ChangedAt
+		}
+	}
+	return last
 }
 
 // Get implements facts.Records. It uses the ledger, or else KICK's answer, or else the request.

@@ -61,8 +61,7 @@ func deliveredResult(input explain.Input, reviewed review.Review, readStates []f
 		otherKeysChanged := readState.LastChange.After(readState.ChangedAt)
 		if !result.unverified && otherKeysChanged && reviewed.StaleForOtherKeys(readState.Source, readState.LastChange) {
 			result.unverified = true
-			result.line = "KICK only follows the keys that the Pod template uses, but a Pod from before the last change uses other keys: " +
-				"check it with kubectl kick wait " + readState.Source.DisplayName()
+			result.line = review.OtherKeysMessage + ": check it with kubectl kick wait " + readState.Source.DisplayName()
 		}
 	}
 	return result
