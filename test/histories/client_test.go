@@ -87,10 +87,21 @@ func (w writer) List(ctx context.Context, list client.ObjectList, options ...cli
 	return w.m.cache.List(ctx, list, options...)
 }
 
-func (w writer) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
+// write sends and counts one write of an object.
+func (w writer) write(object client.Object, serve func() error) error {
 	c := w.m.c
 	return w.m.send(w.m.beforeWrite, func() error {
 		c.writes++
+		if c.deniesLedger && kindOf(object) == "KickLedger" {
+			return apierrors.NewForbidden(schema.GroupResource{}, object.GetName(), errors.New("the ledger is read-only"))
+		}
+		return serve()
+	})
+}
+
+func (w writer) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
+	c := w.m.c
+	return w.write(object, func() error {
 		if c.objects[addressOf(object)] != nil {
 			return apierrors.NewAlreadyExists(schema.GroupResource{}, object.GetName())
 		}
@@ -103,8 +114,7 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 
 // change writes to an object, and fails if the object does not exist.
 func (w writer) change(object client.Object, serve func(current client.Object) error) error {
-	return w.m.send(w.m.beforeWrite, func() error {
-		w.m.c.writes++
+	return w.write(object, func() error {
 		if current := w.m.c.objects[addressOf(object)]; current != nil {
 			return serve(current)
 		}

@@ -52,6 +52,8 @@ type pluginClient struct {
 	c *cluster
 	// editor is true for a user with the role edit, who may read nothing in KICK's namespace.
 	editor bool
+	// withoutSecrets is true for a user who may not read Secrets. Together with editor, that is the role kick-restart.
+	withoutSecrets bool
 	// afterPodList lets the cluster go on in the middle of a scan. It may be nil.
 	afterPodList func()
 }
@@ -59,8 +61,15 @@ type pluginClient struct {
 // RESTMapper knows no kind, so the plugin does not ask for the Leases, which the model leaves out.
 func (pluginClient) RESTMapper() meta.RESTMapper { return meta.NewDefaultRESTMapper(nil) }
 
+func (p pluginClient) mayNotRead(kind, in string) bool {
+	if in == kickNamespace {
+		return p.editor
+	}
+	return p.withoutSecrets && kind == "Secret"
+}
+
 func (p pluginClient) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
-	if p.editor && key.Namespace == kickNamespace {
+	if p.mayNotRead(kindOf(target), key.Namespace) {
 		return errForbidden
 	}
 	if _, wantsMetadata := target.(*metav1.PartialObjectMetadata); !wantsMetadata {
@@ -79,7 +88,7 @@ func (p pluginClient) List(ctx context.Context, list client.ObjectList, options 
 	kind := kindOf(list)
 	var items []runtime.Object
 	switch _, wantsMetadata := list.(*metav1.PartialObjectMetadataList); {
-	case p.editor && wanted.Namespace == kickNamespace:
+	case p.mayNotRead(kind, wanted.Namespace):
 		return errForbidden
 	case kind == "Deployment" && wanted.Namespace == kickNamespace:
 		items = append(items, p.c.kickDeployment())

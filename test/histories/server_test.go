@@ -69,6 +69,8 @@ type cluster struct {
 	immutable map[sourceref.Source]bool
 	// deniesRestarts makes the API server deny the patch of a restart.
 	deniesRestarts bool
+	// deniesLedger makes it deny each write of a ledger.
+	deniesLedger bool
 	// losesRestarts makes the patch of a restart fail on its way, and losesSourceReads each read of a Secret.
 	losesRestarts, losesSourceReads bool
 	// restartLimit is how many workloads of the cluster may restart at the same time, zero for any number.

@@ -138,6 +138,11 @@ var exclusionDetails = map[policy.Exclusion]string{
 	policy.GeneratedByOwner:     "an owner of the workload generates it, and the policies have generatedSources: Ignore",
 }
 
+var (
+	neverRead          = explain.SourceState{Status: explain.NeverRead, Detail: "KICK has not read it yet"}
+	newerVersionUnread = explain.SourceState{Status: explain.NewerVersionUnread, Detail: "written since KICK last read it"}
+)
+
 // recorded is the state of a source that counts.
 func (s *sourceStates) recorded(key source.Key, metadata *metav1.PartialObjectMetadata) explain.SourceState {
 	record := s.records.Get(key)
@@ -145,9 +150,9 @@ func (s *sourceStates) recorded(key source.Key, metadata *metav1.PartialObjectMe
 	case record == nil && s.records.ledger == nil && s.records.answer == nil:
 		return explain.SourceState{Status: explain.Forbidden, Detail: "its change time is in the ledger"}
 	case record == nil:
-		return explain.SourceState{Status: explain.NeverRead, Detail: "KICK has not read it yet"}
+		return neverRead
 	case record.ResourceVersion != metadata.ResourceVersion:
-		return explain.SourceState{Status: explain.NewerVersionUnread, Detail: "written since KICK last read it"}
+		return newerVersionUnread
 	default:
 		return explain.SourceState{Status: explain.Followed}
 	}
@@ -161,10 +166,14 @@ func (s *sourceStates) onForbidden(key source.Key, forbiddenErr error) *sourcere
 		return nil
 	}
 	record := s.records.Get(key)
-	if record == nil {
-		return nil
+	switch unread := s.records.answer.isUnread(key.Source); {
+	case unread && record == nil:
+		s.bySource[key.Source] = neverRead
+	case unread:
+		s.bySource[key.Source] = newerVersionUnread
+	case record != nil:
+		s.bySource[key.Source] = explain.SourceState{Status: explain.Followed, Detail: "you cannot read it; KICK recorded this time"}
 	}
-	s.bySource[key.Source] = explain.SourceState{Status: explain.Followed, Detail: "you cannot read it; KICK recorded this time"}
 	return record
 }
 

@@ -1,0 +1,112 @@
+package histories
+
+import (
+	"io"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+)
+
+// explainAs runs kubectl kick explain with the permissions of a user.
+func (s *scenario) explainAs(user pluginClient) explain.Report {
+	cluster := s.c.pluginSession(io.Discard).Cluster
+	user.c = s.c
+	cluster.Client = user
+	target := must(cluster.Workload(quietCtx, s.w.key.queueKey()))
+	return must(must(inspect.New(quietCtx, cluster, namespace)).Report(quietCtx, target))
+}
+
+var (
+	roleEdit        = pluginClient{editor: true}
+	roleKickRestart = pluginClient{editor: true, withoutSecrets: true}
+)
+
+// withSecretsAtRest has a workload that is up to date. It requires the Secret db, and the Secret mail is optional.
+func withSecretsAtRest(t *testing.T) *scenario {
+	const readsDBAndOptionalMail = 5
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = readsDBAndOptionalMail })
+	s.startLeader()
+	s.c.advance(time.Hour)
+	s.rotate("2")
+	s.c.advance(time.Hour)
+	return s
+}
+
+func (s *scenario) writeMail(value string) {
+	s.c.write(mail, map[string]string{"b": contentMark + "-" + value})
+}
+
+func TestExplainShowsAnUnreadSecretToAUserWhoMayNotReadSecrets(t *testing.T) {
+	for name, change := range map[string]func(*scenario){
+		"a new version": func(s *scenario) { s.rotate("3") },
+		"a new Secret":  func(s *scenario) { s.writeMail("1") },
+		"two new versions": func(s *scenario) {
+			s.c.deniesLedger = false
+			s.writeMail("1")
+			s.c.advance(time.Hour)
+			s.c.deniesLedger = true
+			s.writeMail("2")
+			s.rotate("3")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := withSecretsAtRest(t)
+			if result := s.explainAs(roleKickRestart).Result; result.Outcome != explain.Fresh {
+				t.Fatalf("before the change, the result is %+v", result)
+			}
+			s.c.deniesLedger = true
+			change(s)
+			s.c.advance(time.Second)
+			want := s.explainAs(pluginClient{})
+			for _, user := range slices.Repeat([]pluginClient{roleEdit, roleKickRestart}, 10) { // The order of a map varies.
+				got := s.explainAs(user)
+				if got.Result.Outcome != explain.Undecided || got.Result != want.Result || got.Answer != want.Answer {
+					t.Fatalf("the user reads %+v %+v, and an administrator %+v %+v", got.Result, got.Answer, want.Result, want.Answer)
+				}
+				if !maps.Equal(unreadSources(got), unreadSources(want)) {
+					t.Fatalf("the sources are %+v, and for an administrator %+v", got.Sources, want.Sources)
+				}
+			}
+		})
+	}
+}
+
+func TestExplainAwaitsNoReadOfASecretThatKICKCannotRead(t *testing.T) {
+	for name, change := range map[string]func(*scenario){
+		"a missing Secret": func(s *scenario) { s.c.remove(db) },
+		"a deleted optional Secret": func(s *scenario) {
+			s.writeMail("1")
+			s.c.advance(time.Hour)
+			s.c.remove(mail)
+		},
+		"followSecrets is false": func(s *scenario) {
+			s.c.followSecrets(false)
+			s.rotate("3")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := withSecretsAtRest(t)
+			change(s)
+			s.c.advance(time.Minute)
+			if got := s.explainAs(roleKickRestart); len(unreadSources(got)) > 0 || got.Decision.Action == explain.ActionWait {
+				t.Errorf("the sources are %+v, and the decision is %+v", got.Sources, got.Decision)
+			}
+		})
+	}
+}
+
+func unreadSources(report explain.Report) map[string]explain.SourceStatus {
+	unread := map[string]explain.SourceStatus{}
+	for _, source := range report.Sources {
+		if source.Status == explain.NeverRead || source.Status == explain.NewerVersionUnread {
+			unread[source.Name] = source.Status
+		}
+	}
+	return unread
+}
