@@ -77,6 +77,23 @@ func TestExplainShowsAnUnreadSecretToAUserWhoMayNotReadSecrets(t *testing.T) {
 	}
 }
 
+func TestAdoptionTrustDoesNotCoverAnUnreadVersion(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.c.annotate(db, true) // The Secret is newer than the Pods.
+	s.c.advance(time.Hour)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Adoption = v1alpha1.AdoptionTrust })
+	s.startLeader()
+	s.c.advance(time.Hour)
+	s.c.deniesLedger = true
+	s.rotate("3")
+	s.c.advance(time.Second)
+	for _, user := range []pluginClient{{}, roleKickRestart} {
+		if result := s.explainAs(user).Result; result.Outcome != explain.Undecided {
+			t.Errorf("the result is %+v", result)
+		}
+	}
+}
+
 func TestExplainAwaitsNoReadOfASecretThatKICKCannotRead(t *testing.T) {
 	for name, change := range map[string]func(*scenario){
 		"a missing Secret": func(s *scenario) { s.c.remove(db) },

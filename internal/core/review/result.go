@@ -55,7 +55,7 @@ func (r Review) resultWithoutStalePods(excluded []sourceref.Source) Result {
 	case len(r.Unverified.PastGracePeriod) > 0:
 		return Result{OutcomeStale,
 			runningUpToDate + "KICK cannot verify that these old Pods have stopped: " + strings.Join(r.Unverified.PastGracePeriod, ", ")}
-	case len(r.RequiredChanges) == 0 && len(r.Unverified.ForbiddenSecrets) == 0:
+	case len(r.RequiredChanges) == 0 && len(r.Unverified.ForbiddenSecrets) == 0 && unreadMessage == "":
 		return Result{OutcomeFresh, r.Message()}
 	case r.Unverified.Any():
 		return Result{OutcomeUndecided, r.Message()}
