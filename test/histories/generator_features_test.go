@@ -68,7 +68,7 @@ func (g *generator) upgrade(t *rapid.T) func() {
 			u.content[name] = g.newContent("a", "b", "c")
 		}
 		for _, w := range ch.workloads[:min(images, len(ch.workloads))] {
-			u.templates[w] = templateID{layout: w.spec.id.layout, image: w.spec.id.image + 1}
+			u.templates[w] = templateID{layout: w.spec.id.layout, image: w.spec.id.image + 1, neverRestarts: w.spec.id.neverRestarts}
 		}
 		for ch.upgrade(u); ch.busy; { // An edit in the meantime would be reverted by Helm.
 			g.c.advance(5 * time.Second)

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -23,6 +24,8 @@ type generator struct {
 	c       *cluster
 	trace   *tracer
 	hostile bool
+	// extraDraws takes nothing from rapid's sequence, so a choice that is added here leaves the other draws of a seed as they are.
+	extraDraws *rand.Rand
 	// actions lists what may happen. An action that is listed twice happens twice as often.
 	actions []action
 	// latency delays all watches. outage is the longest time that a watch is broken, or a call is on its way.
@@ -48,12 +51,14 @@ type generator struct {
 var allKinds = append(slices.Clone(builtinKinds), v1alpha1.ArgoRollout)
 
 func newGenerator(t *rapid.T, hostile bool) *generator {
-	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
+	seed := rapid.Uint64().Draw(t, "order of work")
+	c := newCluster(t, seed)
 	g := &generator{
 		c: c, trace: c.trace, hostile: hostile, waits: map[wait.Result]int{}, twoLeaders: oneIn(t, "two leaders", 7),
 		latency: millis(t, "latency", 0, 1, 40, 900, 4000), outage: millis(t, "outage", 0, 0, 1500, 20000),
 		namespaces: []string{namespace, "team1"}[:oneOf(t, "namespaces", 1, 2)], kinds: oneOf(t, "kinds", builtinKinds, builtinKinds, allKinds),
 	}
+	g.extraDraws = rand.New(rand.NewPCG(seed, 1))
 	c.ttl = history.DefaultRequestTTL // An earlier expiry would wake a workload that KICK has forgotten.
 	c.historyTTL = history.DefaultTTL
 	g.actions = g.commonActions()
@@ -97,6 +102,7 @@ func (g *generator) createWorkloads(t *rapid.T) {
 			if oneIn(t, "declares a source", 6) {
 				spec.extraSource = oneOf(t, "declared", allSources...)
 			}
+			spec.id.neverRestarts = g.extraDraws.IntN(3) == 0 && len(podLayouts[spec.id.layout].apps) == 1
 			w := c.create(workloadKey{oneOf(t, "kind", g.kinds...), qualified(fmt.Sprint("web", i), in)}, spec, drawModerateTiming(t))
 			w.parallel = true
 		}

@@ -151,16 +151,26 @@ func (p *pod) kill(k *container, then func()) {
 		if k.running {
 			p.terminate(k)
 		}
-		then()
+		if !p.gone {
+			then()
+		}
 	})
 }
+
+// unthrottledPulls is how many Pods in a row can fail before the registry limits their pulls. A ReplicaSet has no back-off, so hours with
+// bad content would otherwise take thousands of Pods.
+const unthrottledPulls = 30
 
 func (p *pod) pull(k *container, then func()) {
 	if k.pulled && !p.revision.id.pullsAlways() {
 		then()
 		return
 	}
-	p.after(p.w.timing.pull, func() {
+	takes := p.w.timing.pull
+	if p.endsWith(k) && p.failedPredecessors >= unthrottledPulls {
+		takes = maxBackOff
+	}
+	p.after(takes, func() {
 		k.pulled = true
 		then()
 	})

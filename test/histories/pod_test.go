@@ -49,6 +49,8 @@ type pod struct {
 	readyWhenLost bool
 	// probing is true while a failed readiness probe waits for its next try.
 	probing bool
+	// failedPredecessors counts the Pods in a row that a crash has ended before this one. Nothing in the cluster shows that.
+	failedPredecessors int
 }
 
 // containerState is the part of a container that a status shows.
@@ -116,6 +118,10 @@ func (w *workload) createPod(r *revision, ordinal int) {
 	p.uid = types.UID(p.name)
 	if w.key.kind == v1alpha1.StatefulSet {
 		p.name = fmt.Sprint(w.key.name, "-", ordinal)
+	}
+	if len(r.unreplaced) > 0 {
+		p.failedPredecessors = r.unreplaced[0].failedPredecessors + 1
+		r.unreplaced = r.unreplaced[1:]
 	}
 	w.pods = append(w.pods, p)
 	p.after(w.timing.schedule, p.bind)
@@ -203,7 +209,9 @@ func (p *pod) crash(k *container) {
 	if !k.running || p.deleted || p.onLostNode() {
 		return
 	}
-	p.terminate(k)
+	if p.terminate(k); p.gone {
+		return
+	}
 	if k.restarts > 1 {
 		k.backOffUntil = p.w.c.now.Add(backOff)
 		k.waitingReason = "CrashLoopBackOff"
@@ -223,6 +231,7 @@ func (p *pod) hang(k *container) {
 	p.sync()
 }
 
+// terminate ends the run of a container. The Pod may be gone afterwards.
 func (p *pod) terminate(k *container) {
 	p.w.c.logf("%s: container %s of %s dies", p.w.key, k.name, p.name)
 	k.running = false
@@ -231,4 +240,20 @@ func (p *pod) terminate(k *container) {
 	k.lastRun = [2]time.Time{k.started, p.w.c.now}
 	k.restarts++
 	p.setReady(false)
+	if p.endsWith(k) {
+		p.fail()
+	}
+}
+
+// endsWith reports whether the exit of a container ends the Pod.
+func (p *pod) endsWith(k *container) bool {
+	return p.revision.id.neverRestarts && !k.isInit && !k.sidecar
+}
+
+// fail ends a Pod whose application is not restarted. KICK takes no evidence from a failed Pod, so the model removes it at once.
+func (p *pod) fail() {
+	p.w.c.logf("%s: Pod %s has failed", p.w.key, p.name)
+	p.deleted = true
+	p.revision.unreplaced = append(p.revision.unreplaced, p)
+	p.remove()
 }

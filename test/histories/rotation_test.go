@@ -41,6 +41,8 @@ type rotationPlan struct {
 	removesKey bool
 	// waitAfter is the time between storing the value and starting the wait.
 	waitAfter time.Duration
+	// refusedFor is how long the server refuses the new value. That ends the Pods whose applications are not restarted.
+	refusedFor time.Duration
 	// firstAttempts are the runs of a pipeline before its user looks into the cluster.
 	firstAttempts []attempt
 }
@@ -89,6 +91,7 @@ func (g *generator) drawRotation(t *rapid.T, in string) rotationPlan {
 		editor: oneIn(t, "role edit", 2), mishapLasts: millis(t, "mishap lasts", 1100, 1500, 9000, 40000),
 		downtime: millis(t, "downtime", 0, 0, 0, 0, 10000, 200000), waitAfter: millis(t, "wait after", 1, 1, 900, 12000),
 	}
+	plan.refusedFor = time.Duration(g.extraDraws.IntN(4)) * 45 * time.Second
 	mishaps := []mishap{noMishap, noMishap}
 	if plan.form.byValue {
 		mishaps = append(mishaps, wrongValue, oneOf(t, "typo", wrongValue, finalNewline))
@@ -138,6 +141,7 @@ func uriWith(password string) string { return "postgres://shop:" + password + "@
 func (r *rotation) store() {
 	r.c.advance(2 * time.Second)
 	r.storedAt = r.c.now
+	r.c.refusesLoginsUntil = r.c.now.Add(r.refusedFor)
 	if r.downtime > 0 {
 		for _, m := range slices.Clone(r.c.managers) {
 			m.stop()

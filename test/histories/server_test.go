@@ -71,6 +71,8 @@ type cluster struct {
 	deniesRestarts bool
 	// deniesLedger makes it deny each write of a ledger.
 	deniesLedger bool
+	// An application that is not restarted exits after exitDelay if it starts before refusesLoginsUntil.
+	refusesLoginsUntil time.Time
 	// losesRestarts makes the patch of a restart fail on its way, and losesSourceReads each read of a Secret.
 	losesRestarts, losesSourceReads bool
 	// restartLimit is how many workloads of the cluster may restart at the same time, zero for any number.

@@ -171,7 +171,10 @@ func (t *tracer) readinessChanged(p *pod) {
 		delete(t.serving, p)
 	}
 	if p.ready {
-		t.serving[p] = &judge.Serving{Workload: p.w.key.name, Identity: p.identity(), From: t.c.now, Reads: readsOf(p), AfterCrash: p.showsCrash()}
+		t.serving[p] = &judge.Serving{
+			Workload: p.w.key.name, Identity: p.identity(), From: t.c.now, Reads: readsOf(p),
+			AfterCrash: p.showsCrash() || p.failedPredecessors > 0, NeverRestarts: p.revision.id.neverRestarts,
+		}
 		t.Serving = append(t.Serving, t.serving[p])
 	}
 }

@@ -125,6 +125,8 @@ type revision struct {
 	number    int64
 	// replicas and ready count the Pods of a Rollout's ReplicaSet.
 	replicas, ready int32
+	// unreplaced are the Pods that have failed, and have no successor yet.
+	unreplaced []*pod
 }
 
 // create creates a workload.

@@ -28,6 +28,11 @@ func TestAnExitIsDueUnlessAReaderIsDownAtEveryCheck(t *testing.T) {
 			t.Serving = append(t.Serving, &Serving{Workload: "web", From: second(from), AfterCrash: afterCrash})
 		}
 	}
+	replaced := func(from int) func(*Trace) {
+		return func(t *Trace) {
+			t.Serving = append(t.Serving, &Serving{Workload: "web", From: second(from), NeverRestarts: true})
+		}
+	}
 	for name, tc := range map[string]struct {
 		edit func(*Trace)
 		due  bool
@@ -36,6 +41,8 @@ func TestAnExitIsDueUnlessAReaderIsDownAtEveryCheck(t *testing.T) {
 		"it is back for the last check":      {readyAgain(69, false), true},
 		"it has only just crashed":           {readyAgain(11, true), false},
 		"it has lasted since its crash":      {readyAgain(10, true), true},
+		"its new Pod may hide a crash":       {replaced(11), false},
+		"such a Pod has lasted":              {replaced(10), true},
 		"it goes down after a check":         {func(t *Trace) { t.Serving[0].Until = second(31) }, true},
 		"it reads another key":               {func(t *Trace) { t.Attempts[0].All[0].Uses[0].Key = "user" }, true},
 		"it wants no Pods":                   {func(t *Trace) { t.Attempts[0].All[0].WantsPods = false }, true},

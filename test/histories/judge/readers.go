@@ -16,7 +16,7 @@ const crashFreeTime = time.Minute - time.Second
 // it is ready, except for crashFreeTime after a crash.
 func (t *Trace) liveReaders() (broken []string) {
 	check := func(w Workload, at time.Time) {
-		if w.WantsPods && !t.hadLivePod(w.Name, at, at.Add(-checkDuration)) {
+		if w.WantsPods && !t.hadLivePod(w.Name, at, at.Add(-checkDuration), hasCrashed) {
 			broken = append(broken, fmt.Sprintf("Live readers: a wait exits with 0 at %s, and %s has no live Pod", clock(at), w.Name))
 		}
 	}
@@ -44,11 +44,16 @@ func (t *Trace) readsRotatedKey(r Rotation, use Use) bool {
 	return ofCopy || hadOld
 }
 
+func hasCrashed(s *Serving) bool { return s.AfterCrash }
+
+// mayHaveCrashed is what the cluster shows: a Pod that is never restarted looks the same whether or not its predecessor has crashed.
+func mayHaveCrashed(s *Serving) bool { return s.AfterCrash || s.NeverRestarts }
+
 // hadLivePod reports whether some Pod has become live by one time, and has not stopped being so by another.
-func (t *Trace) hadLivePod(workload string, liveBy, stillAt time.Time) bool {
+func (t *Trace) hadLivePod(workload string, liveBy, stillAt time.Time, crashed func(*Serving) bool) bool {
 	return slices.ContainsFunc(t.Serving, func(s *Serving) bool {
 		from := s.From
-		if s.AfterCrash {
+		if crashed(s) {
 			from = from.Add(crashFreeTime)
 		}
 		lasts := s.Until.IsZero() || s.Until.After(stillAt)
