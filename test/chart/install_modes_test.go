@@ -282,6 +282,22 @@ func TestUserPermissionsAggregateToTheDefaultRoles(t *testing.T) {
 	}
 }
 
+func TestUsersMayWatchWhatTheyMayList(t *testing.T) {
+	for _, mode := range []string{"", "watchNamespaces: [shop]\n"} {
+		all := standard(mode + "secretsStoreCSI: {enabled: true}").mustRender(t)
+		for _, role := range []string{"kick-view", "kick-edit", "kick-restart"} {
+			resources := map[string][]string{}
+			for _, grant := range grants(all, role) {
+				verb, resource, _ := strings.Cut(grant, " ")
+				resources[verb] = append(resources[verb], resource)
+			}
+			if len(resources["list"]) == 0 || !slices.Equal(resources["list"], resources["watch"]) {
+				t.Errorf("%s%s may list %v, and watch %v", mode, role, resources["list"], resources["watch"])
+			}
+		}
+	}
+}
+
 // Only the webhook checks the permission to override.
 func TestWithoutTheWebhookEditorsCannotWriteRequests(t *testing.T) {
 	for values, want := range map[string]bool{"": true, `webhook: {enabled: false}`: false} {

@@ -22,7 +22,7 @@
 {{- if (.Values.secretsStoreCSI).enabled }}
 - apiGroups: [secrets-store.csi.x-k8s.io]
   resources: [secretproviderclasspodstatuses]
-  verbs: [list]
+  verbs: [list, watch]
 {{- end }}
 {{- end }}
 {{- define "kick.restartRules" -}}
@@ -31,23 +31,23 @@
   verbs: [get, list, watch{{ if .Values.webhook.enabled }}, create, patch{{ end }}]
 - apiGroups: [kick.dev]
   resources: [kickpolicies]
-  verbs: [get, list]
+  verbs: [get, list, watch]
 - apiGroups: [apps]
   resources: [daemonsets, deployments, statefulsets]
   verbs: [get, list, watch]
 {{- /* Even without argoRollouts.enabled, a Rollout may run the template of a Deployment. */}}
 {{ include "kick.otherToolsRules" . }}
-{{- /* kubectl kick wait judges revisions and Pods. */}}
+{{- /* kubectl kick wait checks revisions and Pods. */}}
 - apiGroups: [apps]
   resources: [controllerrevisions, replicasets]
-  verbs: [list]
+  verbs: [list, watch]
 - apiGroups: [""]
   resources: [pods]
-  verbs: [list]
+  verbs: [list, watch]
 {{- /* A wait for a Secret looks for its other consumers too. */}}
 - apiGroups: [batch]
   resources: [cronjobs, jobs]
-  verbs: [list]
+  verbs: [list, watch]
 {{- if not .Values.watchNamespaces }}
 {{- /* Cluster policies select by the labels of the namespace. A RoleBinding grants only its own namespace. */}}
 - apiGroups: [""]
