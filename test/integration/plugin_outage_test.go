@@ -32,7 +32,7 @@ var _ = Describe("the plugin", func() {
 			return running
 		}
 		status := start("status", "-w")
-		waits := []*gexec.Session{start("restart", "deployment/web", "--wait"), start("wait", "deployment/web"), start("wait", "secret/db")}
+		waits := []*gexec.Session{start("restart", "deployment/web", "--wait"), start("wait", "deployment/web"), start("wait", "secret/db", "--strict")}
 
 		server := bed.Component(testbed.APIServer)
 		server.Stop()

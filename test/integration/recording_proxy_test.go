@@ -11,7 +11,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 )
 
-// recordingProxy stands between the plugin and the API server of the testbed. It does not support watches.
+// recordingProxy stands between the plugin and the API server of the testbed. It refuses watches.
 type recordingProxy struct {
 	url      string
 	upstream http.Handler
@@ -35,6 +35,10 @@ func startRecordingProxy() *recordingProxy {
 }
 
 func (p *recordingProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if isWatch(r) {
+		w.WriteHeader(http.StatusForbidden)
+		return
+	}
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	request := recordedRequest{r.Header.Get("Impersonate-User"), r.Method, r.RequestURI, r.Header.Get("Accept")}

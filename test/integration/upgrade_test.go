@@ -166,6 +166,7 @@ var _ = Describe("An upgrade from an earlier commit", Serial, longSpec, func() {
 		Entry("from 1b2fb128", "1b2fb128", NodeTimeout(pollTimeout*10)),
 		Entry("from e1494f8e", "e1494f8e", NodeTimeout(pollTimeout*10)),
 		Entry("from d6ca5bd9", "d6ca5bd9", NodeTimeout(pollTimeout*10)),
+		Entry("from 435206db", "435206db", NodeTimeout(pollTimeout*10)),
 	)
 
 	It("keeps a skipped trial of d6ca5bd9", func(ctx SpecContext) {

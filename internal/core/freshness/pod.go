@@ -14,8 +14,8 @@ import (
 
 // Pod is the evidence of one Pod that runs, or is going to. Its times are whole seconds on the API server's clock.
 type Pod struct {
-	Name      string
-	CreatedAt time.Time
+	Name, ResourceVersion string
+	CreatedAt             time.Time
 	// Node is empty until the Pod is scheduled.
 	Node string
 	// Origin identifies the revision of the Pod.
@@ -45,7 +45,7 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 	}
 	evidence := Pod{
 		Name: pod.Name, Node: pod.Spec.NodeName, CreatedAt: pod.CreationTimestamp.Time, ScheduledAt: scheduledAt(pod),
-		SourceRefs: sourceref.ExtractUnmerged(&pod.Spec), Origin: rollout.OriginOf(pod),
+		SourceRefs: sourceref.ExtractUnmerged(&pod.Spec), Origin: rollout.OriginOf(pod), ResourceVersion: pod.ResourceVersion,
 	}
 	evidence.NotReady = pod.DeletionTimestamp == nil && !rollout.IsPodReady(pod)
 	evidence.StableIdentity = rollout.StableIdentity(pod)

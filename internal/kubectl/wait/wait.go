@@ -39,7 +39,8 @@ type Options struct {
 	Strict bool
 	// OnlyManaged skips the workloads that no policy selects at the start. Otherwise they fail the wait.
 	OnlyManaged bool
-	// Sleep passes the time between two checks, and returns false if the context ends first. The default is session.Sleep.
+	// Sleep passes the time between two checks, and returns false if the context ends first. The default is session.Sleep. A wait with
+	// another clock opens no watches.
 	Sleep func(context.Context, time.Duration) bool
 }
 
