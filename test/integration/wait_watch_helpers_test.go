@@ -169,11 +169,13 @@ func (w *longWait) hasEnded() bool {
 	}
 }
 
-// letReact returns when the wait has ended, or when a large part of its pause is over.
-func (w *longWait) letReact() {
+const halfAPause = 30 * time.Second
+
+// letReact returns when the wait has ended, or after some time.
+func (w *longWait) letReact(atMost time.Duration) {
 	select {
 	case <-w.ended:
-	case <-time.After(30 * time.Second):
+	case <-time.After(atMost):
 	}
 }
 

@@ -4,7 +4,6 @@ package integration
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -107,9 +106,9 @@ var _ = Describe("A long wait", func() {
 		w := startLongWait(ctx, "pipeline", watchWorks, form)
 
 		openWindow(ctx, late)
-		w.letReact()
+		w.letReact(halfAPause)
 		create(ctx, podQuota(namespace, "1"))
-		rewrite(ctx, secret(namespace, "other", ""), "2")
+		rewrite(ctx, secret(namespace, map[bool]string{true: "db", false: "other"}[ofSource], ""), "2")
 		Expect(w.result(ctx)).To(Succeed())
 	},
 		Entry("for a workload, with the role kick-restart", "kick-restart", false, NodeTimeout(pollTimeout*2)),
@@ -125,7 +124,7 @@ var _ = Describe("A long wait", func() {
 		w := startLongWait(ctx, "", watchWorks, forNewPassword(source.Namespace))
 
 		rewrite(ctx, source, oldPassword)
-		w.letReact()
+		w.letReact(halfAPause)
 		rewrite(ctx, source, newPassword)
 		nextSecond()
 		deletePods(ctx, late)
@@ -156,17 +155,13 @@ var _ = Describe("A long wait", func() {
 		}
 		openWindow(ctx, late)
 
-		enough := w.rounds() + 3 // Each write starts a round, unless an earlier round has ended the wait.
-		Eventually(func() bool {
-			change(ctx, source, func(s *corev1.Secret) { s.Labels["touched"] = fmt.Sprint(time.Now().UnixNano()) })
-			return w.hasEnded() || w.rounds() >= enough
-		}).WithContext(ctx).WithPolling(time.Second).Should(BeTrue())
+		w.letReact(5 * time.Second)
 		if w.hasEnded() {
 			Expect(w.err).NotTo(HaveOccurred())
 			Expect(time.Since(successor.CreationTimestamp.Time)).To(BeNumerically(">=", time.Minute), "the wait has succeeded too early")
 		}
 		if podWatch == watchWorks {
-			Expect(string(w.output.Contents())).To(ContainSubstring(kubectlName(web) + " had crashing Pods"))
+			Eventually(w.output.Contents).WithContext(ctx).Should(ContainSubstring(kubectlName(web) + " had crashing Pods"))
 		}
 	}, entries)
 

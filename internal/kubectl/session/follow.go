@@ -11,6 +11,7 @@ import (
 	utilwait "k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -37,9 +38,13 @@ func (s *Session) Follow(ctx context.Context, empty client.ObjectList, follower 
 			return events, nil
 		},
 	}
-	options := cache.ReflectorOptions{Backoff: &utilwait.Backoff{Duration: 10 * time.Second, Factor: 3, Steps: 3, Cap: 90 * time.Second}}
-	cache.NewReflectorWithOptions(withoutInitialEvents{source}, nil, forwardingStore{follower}, options).
-		RunWithContext(logr.NewContext(ctx, logr.Discard()))
+	reflector := cache.NewReflector(withoutInitialEvents{source}, nil, forwardingStore{follower}, 0)
+	backoff := utilwait.Backoff{Duration: 10 * time.Second, Factor: 3, Steps: 3, Cap: 90 * time.Second}
+	silent := logr.NewContext(ctx, logr.Discard())
+	_ = backoff.DelayWithReset(clock.RealClock{}, 10*time.Minute).Until(silent, true, true, func(ctx context.Context) (bool, error) {
+		_ = reflector.ListAndWatchWithContext(ctx)
+		return false, nil
+	})
 }
 
 // errStartOver keeps a reflector from resuming after an outage, in which etcd may have been restored to earlier versions.
