@@ -17,9 +17,9 @@ const PollInterval = time.Second
 // Backoff is the time between two rounds of a command that has been waiting for so long: a fifth of that, and at most a minute.
 func Backoff(waited time.Duration) time.Duration { return min(waited/5, time.Minute) }
 
-// apiServerStartupGrace is how long any error is retried after an outage. A starting API server denies requests until it has loaded the
+// APIServerStartupGrace is how long any error is retried after an outage. A starting API server denies requests until it has loaded the
 // RBAC roles.
-const apiServerStartupGrace = time.Minute
+const APIServerStartupGrace = time.Minute
 
 // RetryWhileUnavailable repeats a read while the API server is unavailable, until the context ends.
 func RetryWhileUnavailable[T any](ctx context.Context, out Console, read func(context.Context) (T, error)) (T, error) {
@@ -27,12 +27,12 @@ func RetryWhileUnavailable[T any](ctx context.Context, out Console, read func(co
 	for {
 		result, err := read(ctx)
 		if isUnavailable(err) && ctx.Err() == nil {
-			if time.Since(downAt) > apiServerStartupGrace {
+			if time.Since(downAt) > APIServerStartupGrace {
 				out.PrintErrLine("The API server is unavailable, trying again: %v", err)
 			}
 			downAt = time.Now()
 		}
-		if err == nil || time.Since(downAt) > apiServerStartupGrace || !Sleep(ctx, PollInterval) {
+		if err == nil || time.Since(downAt) > APIServerStartupGrace || !Sleep(ctx, PollInterval) {
 			return result, err
 		}
 	}
