@@ -1,13 +1,12 @@
 package webhooks
 
 import (
-	"fmt"
-
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/registration"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -16,9 +15,11 @@ func workloadKey(request admission.Request) workload.Key {
 	return workload.Key{Namespace: request.Namespace, Kind: v1alpha1.WorkloadKind(request.Kind.Kind), Name: request.Name}
 }
 
-// pluginCommand returns a kubectl kick command for a workload. Put it at the end of a message, so that it is easy to copy.
-func pluginCommand(verb string, target workload.Key) string {
-	return fmt.Sprintf("kubectl kick %s %s -n %s", verb, target.ID(), target.Namespace)
+func targetOf(key workload.Key) advice.Target { return advice.In(key.Namespace, key.ID().String()) }
+
+// pluginCommand returns a command that whoever may edit the workload may run. Put it at the end of a message, so that it is easy to copy.
+func pluginCommand(action advice.Action, key workload.Key) string {
+	return action.On(targetOf(key), "")[0].Command()
 }
 
 // policyDisplayName names a policy, and says so if it currently restarts nothing.

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -44,7 +45,7 @@ func (r *redirector) Handle(ctx context.Context, req admission.Request) admissio
 		}
 		if len(response.Warnings) == 0 { // The other warnings say that nothing restarts.
 			response = response.WithWarnings(fmt.Sprintf("KICK restarts this %s. Follow it with: %s",
-				r.describeRestartTime(ctx, req, result), pluginCommand("wait", workloadKey(req))))
+				r.describeRestartTime(ctx, req, result), pluginCommand(advice.Wait, workloadKey(req))))
 			if hint := r.guard.freezeHint(ctx, req); hint != "" {
 				response = response.WithWarnings(hint)
 			}

@@ -1,10 +1,11 @@
 // Command reasons writes docs/reasons.md from the comments of the constants Reason… of the API. It refuses a constant whose comment is
 // incomplete. A comment has one paragraph for each place that shows the reason:
 //
-//	ReasonPaused (WaitingForRollout): what it means.
-//	Do: What a user can do, and what else ends the wait if that is not obvious.
+//	ReasonNeverOpens (Policy): what it means.
+//	Do: What a user can do.
 //
-// A place is a phase of a request, Policy or Notification for their condition Ready, or another condition of a policy.
+// A place is a phase of a request, Policy or Notification for their condition Ready, or another condition of a policy. A phase has no line
+// "Do:", because its advice comes from the table in internal/core/requeststatus/reasons.go.
 package main
 
 import (

@@ -36,9 +36,11 @@ func TestAnIncompleteCommentIsRefused(t *testing.T) {
 		"no place":               {"// ReasonNew: new.\n// Do: Wait." + declared, "ReasonNew lacks its text"},
 		"no meaning":             {"// ReasonNew (Policy):\n// Do: Wait." + declared, "ReasonNew lacks its text"},
 		"unknown place":          {"// ReasonNew (Waiting): new.\n// Do: Wait." + declared, "unknown place Waiting: write one of Pending, "},
-		"no advice":              {"// ReasonNew (Failed): new." + declared, "does not say what to do in Failed"},
-		"empty advice":           {"// ReasonNew (Failed): new.\n// Do:" + declared, "does not say what to do in Failed"},
-		"a second place":         {"// ReasonNew (Failed): new.\n// Do: Wait.\n//\n// ReasonNew (Policy): new." + declared, "to do in Policy"},
+		"no advice":              {"// ReasonNew (Policy): new." + declared, "does not say what to do in Policy"},
+		"no row":                 {"// ReasonNew (Failed): new." + declared, "needs a row in"},
+		"advice beside a row":    {"// ReasonNew (Failed): new.\n// Do: Wait.\nconst ReasonNew = \"RolledBack\"", "and no line"},
+		"empty advice":           {"// ReasonNew (Policy): new.\n// Do:" + declared, "does not say what to do in Policy"},
+		"a second place":         {"// ReasonNew (Notification): new.\n// Do: Wait.\n//\n// ReasonNew (Policy): new." + declared, "to do in Policy"},
 		"no literal":             {"// ReasonNew (Policy): new.\n// Do: Wait.\nconst ReasonNew = other", "is not a string literal"},
 		"a second fault":         {declared + "\nconst ReasonNewer = \"Newer\"", "ReasonNewer lacks its text"},
 		"no reasons":             {"const Other = 1", "declares no constant"},
@@ -59,13 +61,11 @@ func TestEachPlaceGetsItsRowAndStalledComesFromTheCode(t *testing.T) {
 	text, err := generated(t, `const (
 	// ReasonNeverOpens (WaitingForGate): closed
 	// for good.
-	// Do: Mend a|b.
 	//
 	// ReasonNeverOpens (Policy): closed.
-	// Do: Mend it.
+	// Do: Fix a|b.
 	ReasonNeverOpens = "NeverOpens"
 	// ReasonQuiet (WaitingForGate): quiet.
-	// Do: Nothing.
 	ReasonQuiet = "QuietPeriod"
 )`)
 	if err != nil {
@@ -73,8 +73,8 @@ func TestEachPlaceGetsItsRowAndStalledComesFromTheCode(t *testing.T) {
 	}
 	for _, want := range []string{
 		"### WaitingForGate\n\n| Reason | Meaning | Stalled | What to do |\n|---|---|---|---|\n" +
-			"| `NeverOpens` | Closed for good. | **yes** | Mend a\\|b. |\n| `QuietPeriod` | Quiet. | no | Nothing. |\n\n",
-		"| Reason | Meaning | What to do |\n|---|---|---|\n| `NeverOpens` | Closed. | Mend it. |\n\n### SelectorsMatch",
+			"| `NeverOpens` | Closed for good. | **yes** | Change the windows. To bypass them, override. |\n| `QuietPeriod` | Quiet. | no | Wait. |\n\n",
+		"| Reason | Meaning | What to do |\n|---|---|---|\n| `NeverOpens` | Closed. | Fix a\\|b. |\n\n### SelectorsMatch",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks\n%s\nIt is:\n%s", want, text)

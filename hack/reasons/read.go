@@ -8,6 +8,9 @@ import (
 	"strings"
 
 	"github.com/kick-dev/kick/hack/internal/constants"
+	"github.com/kick-dev/kick/hack/internal/markdown"
+	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // entry explains a reason in one place.
@@ -61,7 +64,8 @@ func entriesOf(c constants.Constant) ([]entry, error) {
 	return entries, nil
 }
 
-func (e entry) check() error {
+// check also takes the advice for a request from its row.
+func (e *entry) check() error {
 	i := slices.IndexFunc(sections, func(s section) bool { return s.place == e.place })
 	switch {
 	case i < 0:
@@ -70,9 +74,31 @@ func (e entry) check() error {
 			places = append(places, s.place)
 		}
 		return fmt.Errorf("names the unknown place %s: write one of %s", e.place, strings.Join(places, ", "))
+	case sections[i].phase != "":
+		row := requeststatus.RowOf(e.reason)
+		if row == (requeststatus.Row{}) || e.advice != "" {
+			return errors.New(`needs a row in internal/core/requeststatus/reasons.go, and no line "Do:"`)
+		}
+		e.advice = adviceOf(row)
+		return nil
 	case e.advice == "":
 		return fmt.Errorf(`does not say what to do in %s: add a line "Do: …"`, e.place)
 	default:
 		return nil
 	}
+}
+
+// adviceOf leaves out the target of the command.
+func adviceOf(row requeststatus.Row) string {
+	var sentences []string
+	if row.Step != "" {
+		sentences = append(sentences, markdown.Capitalize(row.Step)+".")
+	}
+	switch command := row.Action.On(advice.Target{}, "")[0].Command(); {
+	case row.Action == advice.Override:
+		sentences = append(sentences, markdown.Capitalize(row.Purpose)+", override.")
+	case command != "":
+		sentences = append(sentences, markdown.Capitalize(row.Purpose)+", run "+markdown.Code(command)+".")
+	}
+	return strings.Join(sentences, " ")
 }

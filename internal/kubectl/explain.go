@@ -124,16 +124,16 @@ func explainSelected(ctx context.Context, s *session.Session, kinds []string, op
 // withHealth corrects a report that expects KICK to act, if KICK cannot.
 func withHealth(report explain.Report, key workload.Key, current connection.Health) explain.Report {
 	if current.NotRunning != "" {
-		return report.WithProblem("KICK is not running: "+current.NotRunning, "run: kubectl kick doctor")
+		return report.WithProblem("KICK is not running: " + current.NotRunning)
 	}
 	if failure, failing := current.Failures.Of(key); failing {
 		return report.WithProblem(failure.Message, "fix the cause of this error; KICK keeps trying")
 	}
 	if report.Decision.Action == explain.ActionRestart && current.Failures.MayConcern(key.Namespace) {
-		return report.WithProblem("the restart is due, but KICK reports failures that may include it", "run: kubectl kick doctor")
+		return report.WithProblem("the restart is due, but KICK reports failures that may include it")
 	}
 	if current.Unknown != "" && report.Decision.Action == explain.ActionNothing {
-		return report.WithProblem("KICK could not be asked about its failures: "+current.Unknown, "run: kubectl kick doctor")
+		return report.WithProblem("KICK could not be asked about its failures: " + current.Unknown)
 	}
 	return report
 }

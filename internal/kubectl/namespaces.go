@@ -87,6 +87,8 @@ func (f *namespaceFlags) validate(namespace *pflag.Flag) error {
 	switch {
 	case len(f.names) > 0 && f.selector != nil:
 		return errors.New("--namespaces cannot be combined with --namespace-selector: remove one of them")
+	case len(f.names) > 0 && f.all:
+		return errors.New("--namespaces cannot be combined with -A: remove one of them")
 	case restricted && namespace.Changed:
 		return errors.New("-n cannot be combined with --namespaces or --namespace-selector: remove -n")
 	case strings.Contains(namespace.Value.String(), ","):

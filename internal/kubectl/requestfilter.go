@@ -10,9 +10,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
-	"github.com/kick-dev/kick/internal/kubectl/requestview"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
@@ -20,8 +20,8 @@ import (
 // requestFilter chooses the KickRequests of status and timeline, by the arguments and -l.
 type requestFilter struct {
 	cluster *connection.Cluster
-	// workload is KIND/NAME, empty for all.
-	workload string
+	// workload is KIND/NAME, empty for all. requestName is the name of its request.
+	workload, requestName string
 	// source has to be among the causes of a request, or with inHistory among those of an earlier restart. It is zero for all.
 	source    sourceref.Source
 	inHistory bool
@@ -74,6 +74,7 @@ func (f *requestFilter) parseArguments(command string, arguments []string) error
 	default:
 		key, err := selection.ParseWorkload("", arguments)
 		f.workload = key.ID().String()
+		f.requestName = request.Name(key.Kind, key.Name)
 		return err
 	}
 }
@@ -81,7 +82,7 @@ func (f *requestFilter) parseArguments(command string, arguments []string) error
 func (f *requestFilter) matches(ctx context.Context, r *v1alpha1.KickRequest) bool {
 	switch {
 	case f.workload != "":
-		return requestview.TargetName(r) == f.workload
+		return r.Name == f.requestName
 	case f.source.Name != "" && !f.causedBySource(&r.Status):
 		return false
 	default:

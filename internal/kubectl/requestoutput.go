@@ -31,14 +31,16 @@ type requestList struct {
 }
 
 // notAskedWarning is for output that could be taken to mean that all is well.
-const notAskedWarning = "you may not ask KICK whether it does all its work; " +
-	"for its errors, run: kubectl get events -n NAMESPACE --field-selector reason=KickError"
+func notAskedWarning(s *session.Session) string {
+	return "you may not ask KICK whether it does all its work; " +
+		"for its errors, run: kubectl get events -n " + s.Namespace + " --field-selector reason=KickError"
+}
 
 // writeRequests prints a KickRequestList as JSON or YAML.
 func writeRequests(s *session.Session, format string, requests []v1alpha1.KickRequest, warnings ...string) error {
 	list := requestList{Warnings: append(session.HealthWarnings(s.HealthAtStart), warnings...)}
 	if s.HealthAtStart.NotPermitted {
-		list.Warnings = append(list.Warnings, notAskedWarning)
+		list.Warnings = append(list.Warnings, notAskedWarning(s))
 	}
 	list.TypeMeta = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
 	list.Items = make([]v1alpha1.KickRequest, len(requests))

@@ -19,8 +19,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/selection"
 	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
 
@@ -39,7 +41,7 @@ func TestWatchingOneWorkloadShowsNoOther(t *testing.T) {
 	changes.Modify(in("web", v1alpha1.PhaseSucceeded))
 	changes.Stop() // What was sent is still received.
 	end := errors.New("that was all")
-	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), interceptor.Funcs{
+	cluster := interceptor.NewClient(withNamespaceShop(), interceptor.Funcs{
 		Watch: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 			if len(changes.ResultChan()) == 0 {
 				return nil, end
@@ -68,7 +70,7 @@ func TestWatchDoesNotShowDeletedRequestAsWaiting(t *testing.T) {
 	changes.Delete(gone)
 	changes.Stop() // What was sent is still received.
 	end := errors.New("that was all")
-	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), interceptor.Funcs{
+	cluster := interceptor.NewClient(withNamespaceShop(), interceptor.Funcs{
 		Watch: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 			if len(changes.ResultChan()) == 0 {
 				return nil, end
@@ -262,5 +264,35 @@ func TestAWatchPrintsARowOnlyIfMoreThanItsAgeDiffers(t *testing.T) {
 	}
 	if strings.Count(out.String(), "0 old Pods are") != 2 {
 		t.Error(&out)
+	}
+}
+
+func withNamespaceShop() client.WithWatch {
+	return fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}).Build()
+}
+
+func TestAWatchRefusesANamespaceThatDoesNotExist(t *testing.T) {
+	s := plugintest.NewSession(withNamespaceShop(), time.Unix(0, 0), &bytes.Buffer{}, &bytes.Buffer{}).InNamespace("shpo")
+	if err := showStatus(t.Context(), s, statusOptions{watch: true, format: formatText}, nil); err == nil || !strings.Contains(err.Error(), "shpo was not found") {
+		t.Error(err)
+	}
+}
+
+func TestTheShortenedNameOfARequestNamesItsWorkload(t *testing.T) {
+	long := strings.Repeat("a", 250)
+	r := plugintest.Request(long, v1alpha1.PhaseWaitingForGate)
+	r.Name = request.Name(v1alpha1.Deployment, long)
+	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: long}}
+	var out bytes.Buffer
+	s := plugintest.NewSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(r, web).Build(), time.Unix(0, 0), &out, &out)
+	if err := showStatus(t.Context(), s, statusOptions{format: formatText}, []string{r.Name}); err != nil || !strings.Contains(out.String(), long) {
+		t.Errorf("status: %v: %s", err, &out)
+	}
+	key, err := selection.ParseWorkload("shop", []string{r.Name})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if target, err := s.Workload(t.Context(), key); err != nil || target.Key.Name != long {
+		t.Error(err)
 	}
 }

@@ -45,6 +45,7 @@ func TestUsageErrorsSayWhatIsMissing(t *testing.T) {
 		"wait secret", "wait secret/db secret/tls", "wait deployment/web cm/ca", "wait secret/shop/db", "wait secret/db -l app=web", "wait pod/web-0",
 		"wait spc/vault", "explain pod/", "scan shop", "scan -l =",
 		"scan deploy/web -A", "status pod/web-0", "status deploy/web -l app=web", "explain deploy/web -l app=web", "explain secret/db -l app=web", "migrate -o json",
+		"status -A --namespaces shop",
 	} {
 		code, out, errOut := runCommandLine(t, line)
 		if code != 1 || out != "" {

@@ -60,11 +60,11 @@ func settingWindow(window v1alpha1.Window) func(*scenario) {
 var adviceAboutPoliciesAndSources = map[string]advice{
 	"the policy is suspended": {
 		cause:    rotateAfter(func(s *scenario) { s.suspend(true) }),
-		remedies: remedies{"set spec.suspend to false": func(s *scenario) { s.suspend(false) }},
+		remedies: remedies{"set spec.suspend: false": func(s *scenario) { s.suspend(false) }},
 	},
 	"the schedule never opens": {
 		cause:    rotateAfter(settingWindow(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "0 0 * * *", Duration: "24h"})),
-		remedies: remedies{"change the windows": settingWindow(denyWindow), "kubectl kick restart --override": (*scenario).askForOverride},
+		remedies: remedies{"change the windows": settingWindow(denyWindow), "kubectl kick restart deployment/web -n shop --override": (*scenario).askForOverride},
 	},
 	"a required Secret is emptied": {
 		cause: func(s *scenario) { s.c.write(db, map[string]string{}) },
@@ -176,9 +176,9 @@ var adviceAboutReleases = map[string]advice{
 			s.upgradeChart(job{duration: 10 * time.Second, fails: true})
 		},
 		remedies: remedies{
-			"upgrade the release again": func(s *scenario) { s.upgradeChart(job{duration: 10 * time.Second}) },
-			"restore the Secret":        (*scenario).restoreSecret,
-			"kubectl kick restart":      (*scenario).askForRestart,
+			"release again":        func(s *scenario) { s.upgradeChart(job{duration: 10 * time.Second}) },
+			"restore the Secret":   (*scenario).restoreSecret,
+			"kubectl kick restart": (*scenario).askForRestart,
 		},
 	},
 	"the release of a Rollout is paused": {
@@ -223,7 +223,7 @@ var adviceAboutReleases = map[string]advice{
 	},
 	"a stale Pod blocks the release of its change": {
 		start: runningRollout, cause: changeAfterUnreadyRelease(0),
-		remedies: remedies{"has the old value; delete that Pod": func(s *scenario) {
+		remedies: remedies{"kubectl delete pod/web-": func(s *scenario) {
 			s.w.followAdvice()
 			s.promote()
 		}},
@@ -279,8 +279,8 @@ var adviceAboutCanaries = map[string]advice{
 	"the canary has failed": {
 		start: behindCanary, cause: (*scenario).failCanary,
 		remedies: remedies{
-			"fix the canary": (*scenario).fixCanary,
-			"kubectl kick proceed -n shop deployment/small": func(s *scenario) { s.canary().proceed() },
+			"or the canary": (*scenario).fixCanary,
+			"kubectl kick proceed deployment/small -n shop": func(s *scenario) { s.canary().proceed() },
 		},
 	},
 	"the failed canary has no request": {
@@ -293,9 +293,9 @@ var adviceAboutCanaries = map[string]advice{
 			s.c.advance(10 * time.Minute)
 		},
 		remedies: remedies{
-			"is blocked; fix secret/db":                   (*scenario).fixSecret,
-			"fix the canary":                              (*scenario).fixCanary,
-			"kubectl kick proceed -n shop deployment/web": func(s *scenario) { s.w.proceedWith(v1alpha1.Proceed{}) },
+			"is blocked; fix the change":                  (*scenario).fixSecret,
+			"or the canary":                               (*scenario).fixCanary,
+			"kubectl kick proceed deployment/web -n shop": func(s *scenario) { s.w.proceedWith(v1alpha1.Proceed{}) },
 		},
 	},
 	"only the canary's copy is fixed": {

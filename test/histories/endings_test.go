@@ -188,7 +188,7 @@ var endingsOfTheRestart = map[string]ending{
 	"the restart is undone, and the value corrected": {
 		cause: duringRestart((*scenario).undo),
 		stage: requeststatus.Failed, reason: v1alpha1.ReasonRolledBack,
-		advice: "at the next change", follow: func(s *scenario) { s.rotate("3") },
+		advice: "until the next change", follow: func(s *scenario) { s.rotate("3") },
 	},
 }
 

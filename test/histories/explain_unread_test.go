@@ -3,6 +3,7 @@ package histories
 import (
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -66,7 +67,7 @@ func TestExplainShowsAnUnreadSecretToAUserWhoMayNotReadSecrets(t *testing.T) {
 			want := s.explainAs(pluginClient{})
 			for _, user := range slices.Repeat([]pluginClient{roleEdit, roleKickRestart}, 10) { // The order of a map varies.
 				got := s.explainAs(user)
-				if got.Result.Outcome != explain.Undecided || got.Result != want.Result || got.Answer != want.Answer {
+				if got.Result.Outcome != explain.Undecided || got.Result != want.Result || !reflect.DeepEqual(got.Answer, want.Answer) {
 					t.Fatalf("the user reads %+v %+v, and an administrator %+v %+v", got.Result, got.Answer, want.Result, want.Answer)
 				}
 				if !maps.Equal(unreadSources(got), unreadSources(want)) {

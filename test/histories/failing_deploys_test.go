@@ -50,7 +50,7 @@ func TestAHealthyWorkloadKeepsItsPodsWhileAnotherFailsTheUpgrade(t *testing.T) {
 			bad.rollBack = true
 			ch.upgrade(bad)
 			s.c.advance(time.Minute)
-			s.expectMessage("kubectl kick restart --override")
+			s.expectMessage("/web -n shop --override")
 			s.c.advance(time.Hour)
 			s.expectRestarts(0)
 			if ch.deployed().rollbackTo != 1 {
@@ -122,7 +122,7 @@ func TestAPartlyUnreadyWorkloadThatWaitsForAHealthyCanaryHearsOfTheOverride(t *t
 	s.w.live()[0].failProbe(time.Hour)
 	ch.upgrade(ch.commitOf("2"))
 	s.c.advance(2 * time.Minute)
-	s.expectAwaitingCanary("kubectl kick restart --override")
+	s.expectAwaitingCanary("/web -n shop --override")
 	s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice", Override: true})
 	s.c.advance(2 * time.Minute)
 	s.expectRestarts(2)
@@ -208,7 +208,7 @@ func TestFollowersLearnThatTheCanarysDeployMayBeFailingOnTheChange(t *testing.T)
 		s.c.advance(3 * time.Minute)
 		s.expectAwaitingCanary("may be failing on this change")
 		answer := s.answer()
-		if !strings.Contains(answer.Why, "may be failing") || !strings.Contains(answer.ToDo, "kubectl kick explain deployment/canary") {
+		if !strings.Contains(answer.Why, "may be failing") || !strings.Contains(answer.ToDo.String(), "kubectl kick explain deployment/canary") {
 			t.Errorf("explain says: %+v", answer)
 		}
 	}

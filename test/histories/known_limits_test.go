@@ -32,7 +32,7 @@ func TestDeletingTheRequestEndsARestartWithAnUnrelatedUnreadyPod(t *testing.T) {
 			s.suspend(false)
 			s.replaceOutdated()
 			s.expectNoRevocation(g, v1alpha1.ReasonRolloutBlocked)
-			if advice := s.advice(); !strings.Contains(advice, "kubectl delete kickrequest "+requestAddress(s.w.key).name) {
+			if advice := s.advice(); !strings.Contains(advice, "kubectl delete kickrequest/"+requestAddress(s.w.key).name) {
 				t.Errorf("explain advises: %s", advice)
 			}
 			s.w.deleteRequest()

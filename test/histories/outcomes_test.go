@@ -43,7 +43,7 @@ func TestAPodMayWaitFiveMinutesForANode(t *testing.T) {
 	}
 	s.w.timing.schedule = time.Second
 	s.c.advance(90 * time.Second)
-	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "fix the cause")
+	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "fix what blocks the new Pods")
 	if message := s.status().Ready().Message; strings.Contains(message, "undo") {
 		t.Errorf("an undo would end the restart: %s", message)
 	}

@@ -45,6 +45,11 @@ func (noFurtherAPIs) RoundTrip(*http.Request) (*http.Response, error) {
 
 var errForbidden = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("the role edit does not allow that"))
 
+// GroupVersionKindFor fails, so that a wait opens no watch.
+func (pluginClient) GroupVersionKindFor(runtime.Object) (schema.GroupVersionKind, error) {
+	return schema.GroupVersionKind{}, errors.New("the simulated cluster has no watches for the plugin")
+}
+
 // pluginClient serves the reads of the plugin. Unlike the manager, the plugin reads metadata, and lists Pods without a selector. Any write
 // panics, except for the question to the webhook.
 type pluginClient struct {

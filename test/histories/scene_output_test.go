@@ -170,7 +170,7 @@ func TestEachScanOfARotationSaysWhereItStands(t *testing.T) {
 	s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Suspend = true })
 	s.rotate("2")
 	s.c.advance(time.Minute)
-	expect("scan", "Next: .*spec.suspend: false")
+	expect("scan", "(?s)Next: .*spec.suspend: false")
 	s.setScenePolicy(func(*v1alpha1.ClusterKickPolicySpec) {})
 	s.c.advance(time.Hour)
 	expect("wait secret/db", "no Pod in namespace shop has an old value")

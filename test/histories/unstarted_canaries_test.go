@@ -116,7 +116,7 @@ func TestACanaryThatIsDownAfterItsDeployStallsItsFollowersAtTheDeadline(t *testi
 				s.c.advance(2 * time.Second)
 				canary.deployAndGoDown()
 				s.c.advance(290 * time.Second)
-				s.expectAwaitingCanary("kubectl kick proceed -n shop deployment/web")
+				s.expectAwaitingCanary("kubectl kick proceed deployment/web -n shop")
 				s.c.advance(20 * time.Second)
 				s.expectStalled(v1alpha1.ReasonCanaryFailed, "has no available Pod")
 				s.w.proceedWith(v1alpha1.Proceed{})

@@ -83,7 +83,7 @@ var _ = Describe("A canary", coreSpec, func() {
 			stamp = stampedAgain(ctx, router, stamp)
 			waitForPhase(ctx, v1alpha1.PhaseFailed, router)
 			Expect(blocked(ctx, v1alpha1.ReasonCanaryFailed, b).Status.Gate.Message).To(
-				ContainSubstring("kubectl kick proceed -n %s deployment/router", namespace))
+				ContainSubstring("kubectl kick proceed deployment/router -n %s", namespace))
 			expectRestarts(ctx, 1, a, b)
 		}
 
@@ -126,7 +126,7 @@ var _ = Describe("A canary", coreSpec, func() {
 
 		By("the advice of the message works")
 		Eventually(func() string { return existingRequest(ctx, b).Status.Ready().Message }).WithContext(ctx).
-			Should(HaveSuffix("kubectl kick proceed -n %s deployment/b", namespace))
+			Should(HaveSuffix("kubectl kick proceed deployment/b -n %s", namespace))
 		pluginOutput(ctx, append(bindUserRole(ctx, namespace, "erin", "edit"), "proceed", "-n", namespace, "deployment/b")...)
 		expectRestarts(ctx, 1, b)
 	}, NodeTimeout(pollTimeout*2))

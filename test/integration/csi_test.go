@@ -127,11 +127,11 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 			writeCSIPodStatuses(ctx, "mounted", web)
 		}
 		rotate(ctx, "polled", web)
-		waitForMessage(ctx, web, v1alpha1.PhaseWaitingForGate, "kubectl kick restart still works")
+		waitForMessage(ctx, web, v1alpha1.PhaseWaitingForGate, "kubectl kick restart deployment/web")
 		stopped := existingRequest(ctx, web)
 		Expect(meta.IsStatusConditionTrue(stopped.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("vault: stale"), ContainSubstring("is stalled (VersionsKeep")))
-		keepsWaiting(ctx, waitOn(web), "kubectl kick restart still works")
+		keepsWaiting(ctx, waitOn(web), "kubectl kick restart deployment/web")
 		expectRestarts(ctx, 2, web)
 		requestManualRestart(ctx, web, false)
 		succeededTimes(ctx, 3, web)

@@ -49,12 +49,13 @@ var _ = Describe("A credential that leaks", func() {
 		By("naming the freeze and the command")
 		command := ContainSubstring("kubectl kick restart secret/db -n " + first + " --override")
 		both := And(command, ContainSubstring("KickPolicy everything is frozen"))
-		Expect(existingRequest(ctx, webs[0]).Status.Ready().Message).To(command)
-		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", first)).To(command)
+		forWeb := "kubectl kick restart deployment/web -n " + first + " --override"
+		Expect(existingRequest(ctx, webs[0]).Status.Ready().Message).To(ContainSubstring(forWeb))
+		Expect(pluginOutput(ctx, "explain", "deployment/web", "-n", first)).To(ContainSubstring(forWeb))
 		Expect(pluginOutput(ctx, "explain", "secret/db", "-n", first)).To(both)
 		Expect(pluginOutput(ctx, "scan", "-n", first, "-l", "app=web")).To(both)
-		Expect(k8s.Patch(ctx, copyOf(webs[0]), restartPatch("now"))).To(MatchError(both))
-		startPlugin(ctx, "wait", "deployment/web", "-n", first).prints(ctx, "kubectl kick restart secret/db -n "+first+" --override")
+		Expect(k8s.Patch(ctx, copyOf(webs[0]), restartPatch("now"))).To(MatchError(And(ContainSubstring(forWeb), ContainSubstring("KickPolicy everything is frozen"))))
+		startPlugin(ctx, "wait", "deployment/web", "-n", first).prints(ctx, forWeb)
 		startPlugin(ctx, "wait", "secret/db", list).prints(ctx, "kubectl kick restart secret/db --namespaces "+strings.Join(namespaces, ",")+" --override")
 
 		By("changing nothing in a dry run")

@@ -98,7 +98,7 @@ var _ = Describe("kubectl kick scan", func() {
 		GinkgoWriter.Println(out)
 		Expect(out).To(And(MatchRegexp(namespace+` +secret/db +written \S+ ago +deployment/web +1/1 +old if changed\n`),
 			Not(ContainSubstring("settings")),
-			MatchRegexp(`Next: only if the write to secret/db changed a value:\s+kubectl rollout restart deployment/web -n `+namespace+`\n$`)))
+			MatchRegexp(`Next: only if the write to secret/db changed a value, run with the role edit:\s+kubectl rollout restart deployment/web -n `+namespace+`\n$`)))
 		Expect(out).NotTo(ContainSubstring("RESTARTED BY"))
 		Expect(pluginFails(ctx, "scan", "-A", "--exit-code", "-o", "json")).To(And(ContainSubstring(`"old"`), Not(ContainSubstring(secretValue))))
 		Expect(bed.Audit().Events(testbed.AuditFilter{From: mark, Match: func(e testbed.AuditEvent) bool {
@@ -127,7 +127,7 @@ var _ = Describe("kubectl kick scan", func() {
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		Expect(pluginOutput(ctx, "scan", "-n", namespace)).To(And(
 			MatchRegexp(`secret/db +changed \S+ ago +deployment/web +1/1 +old +KICK \(OutsideSchedule\)`),
-			ContainSubstring(`"changed" time is that of a real change`), ContainSubstring("Next: kubectl kick wait secret/db")))
+			ContainSubstring(`"changed" time is that of a real change`), MatchRegexp(`Next: run with .*:\s+kubectl kick wait secret/db`)))
 	}, NodeTimeout(pollTimeout))
 
 	It("names every running Pod with its owner, and tells a viewer what RBAC forbids", func(ctx SpecContext) {
@@ -253,7 +253,7 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		wait := []string{"wait", "secret/db", "-n", namespace, "--timeout"}
 		Eventually(func() string { return pluginFails(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(And(
 			ContainSubstring("2 of 3 Pods"), MatchRegexp(`job/export has the old value.*nothing will restart it`),
-			MatchRegexp(`deployment/legacy may have the old value.*nothing will restart it.*kubectl rollout restart deployment/legacy`)))
+			MatchRegexp(`(?s)deployment/legacy may have the old value.*nothing will restart it.*kubectl rollout restart deployment/legacy`)))
 		pipeline := bindUserRole(ctx, namespace, "ci", "kick-restart")
 		startPlugin(ctx, append(pipeline, "wait", "secret/db", "-n", namespace)...).prints(ctx, "job/export has the old value")
 		Expect(pluginFails(ctx, append(pipeline, "wait", "secret/unfollowed", "-n", namespace)...)).To(And(

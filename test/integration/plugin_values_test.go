@@ -261,7 +261,7 @@ var _ = Describe("The restart after a leak", func() {
 		Eventually(func() bool { return complete(ctx, store) }).WithContext(ctx).Should(BeFalse())
 		rewrite(ctx, source, "new")
 		Expect(pluginFails(ctx, "restart", "secret/db", "-n", source.Namespace, "--override")).To(
-			And(ContainSubstring("may keep the old value"), ContainSubstring("kubectl delete pod store-0")))
+			And(ContainSubstring("may keep the old value"), ContainSubstring("kubectl delete pod/store-0")))
 	}, NodeTimeout(pollTimeout*2))
 
 	It("has no canary and no soak, and verifies nothing for the other workloads", func(ctx SpecContext) {

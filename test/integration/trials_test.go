@@ -126,7 +126,7 @@ var _ = Describe("The trial of a change", func() {
 				blocked(ctx, v1alpha1.ReasonAwaitingCanary, t.web)
 			}
 			Expect(pluginOutput(ctx, follower.command("explain")...)).To(
-				ContainSubstring("kubectl kick proceed -n %s deployment/web --override", follower.namespace))
+				ContainSubstring("kubectl kick proceed deployment/web -n %s --override", follower.namespace))
 			Expect(json.Marshal(existingRequest(ctx, follower.web))).NotTo(ContainSubstring(first.namespace))
 
 			By("only an override for the canary's namespace releases the followers")

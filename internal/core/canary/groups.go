@@ -5,11 +5,15 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // Peers are the workloads that share sources with the workload Self.
@@ -48,8 +52,19 @@ type Input struct {
 
 // Assign returns the assignment of the workload for the changes that its restart delivers. Without peers the assignment is empty.
 func (p *Peers) Assign(input Input) Assignment {
-	if p == nil || p.TrialsUnknown {
-		return Assignment{Incomplete: p != nil}
+	if p == nil {
+		return Assignment{}
+	}
+	if p.TrialsUnknown {
+		var requests []*v1alpha1.KickRequest
+		for _, shared := range p.BySource {
+			for _, c := range shared.Consumers {
+				if c.ID != p.Self && c.Request != nil {
+					requests = append(requests, c.Request)
+				}
+			}
+		}
+		return Assignment{Incomplete: true, SeenFailing: Failing(requests, input.ChangesToDeliver.NewestFirst())}
 	}
 	var groups []Group
 	forbidden := false
@@ -83,6 +98,21 @@ func (p *Peers) Assign(input Input) Assignment {
 	assignment := Assign(p.Self, groups)
 	assignment.Incomplete = forbidden
 	return assignment
+}
+
+// Failing names the canaries whose requests show that their restart for one of some sources is crashing, blocked or failed.
+func Failing(requests []*v1alpha1.KickRequest, sources []sourceref.Source) []string {
+	names := sets.New[string]()
+	for _, r := range requests {
+		restart := r.Status.CurrentRollout
+		covers := func(source sourceref.Source) bool { return !requeststatus.Coverage(restart).Changes[source].IsZero() }
+		underWay := r.Status.Phase == v1alpha1.PhaseExecuting || r.Status.Phase == v1alpha1.PhaseFailed
+		isCanary := restart != nil && restart.Canary != ""
+		if isCanary && underWay && requeststatus.IsStalled(&r.Status) && slices.ContainsFunc(sources, covers) {
+			names.Insert(textutil.ObjectName(r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name))
+		}
+	}
+	return sets.List(names)
 }
 
 // consumerSets returns the sets of consumers that each need their own canaries. A workload that only a namespaced policy selects cannot

@@ -197,10 +197,10 @@ func (m reportedMount) mismatch(podVersions []uint64) string {
 		return ""
 	case m.status.Versions != podVersions[0]:
 		return textutil.JoinParts("their SecretProviderClassPodStatuses show different versions",
-			"run kubectl kick restart to replace the Pods")
+			"a manual restart replaces the Pods")
 	case !started.IsZero() && m.status.CreatedAt.After(started):
 		return textutil.JoinParts("the SecretProviderClassPodStatus of the Pod "+m.Name+" is newer than the Pod's container, so it does "+
-			"not show what the container read", "run kubectl kick restart to replace the Pod")
+			"not show what the container read", "a manual restart replaces the Pod")
 	default:
 		return ""
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
@@ -22,12 +23,11 @@ func checkArgoRelease(input Input) *Block {
 	switch {
 	case release.Failed:
 		block.Wait = requeststatus.ReleaseFailed
-		outlook = textutil.JoinParts("that release has failed or was reverted, so the stable Pods keep the old value",
-			"release again, or restore the "+string(source.Kind))
+		outlook = "that release has failed or was reverted, so the stable Pods keep the old value"
 	case release.StuckOn != "":
 		block.Wait = requeststatus.ReleaseFailed
-		outlook = textutil.JoinParts("the release cannot continue, because Pod "+release.StuckOn+" is not ready and has the old value",
-			"delete that Pod")
+		outlook = "the release cannot continue, because Pod " + release.StuckOn + " is not ready and has the old value"
+		block.Steps = advice.Delete.On(advice.In(input.Namespace, "pod/"+release.StuckOn), "to replace that Pod")
 	case release.Standby:
 		outlook = "the Pods of earlier releases keep the old value until Argo Rollouts scales them down"
 	default:
@@ -36,14 +36,13 @@ func checkArgoRelease(input Input) *Block {
 	if len(changes) > 1 {
 		earlier = "earlier changes wait too, because a restart delivers all changes together"
 	}
-	advice := "a later change to any of the Rollout's Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with " +
-		"the current values"
+	later := "a later change to any of the Rollout's Secrets or ConfigMaps restarts all Pods with the current values"
 	if blocked := input.Eviction.BlockedMessage(); blocked != "" {
-		advice += " once they can be evicted: " + blocked
+		later += " once they can be evicted: " + blocked
 	}
 	state := fmt.Sprintf("the change to %s is part of the Rollout's release %s, which began at %s",
 		source.DisplayName(), release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
-	block.Message = textutil.JoinParts(state, outlook, earlier, advice)
+	block.Message = textutil.JoinParts(state, outlook, earlier, later)
 	return block
 }
 

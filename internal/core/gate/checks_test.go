@@ -112,7 +112,7 @@ func TestChecksThatRestrictRestarts(t *testing.T) {
 			if diff := cmp.Diff([]any{tc.reason, recheckAt}, []any{block.Reason, block.RecheckAt.UTC()}); diff != "" {
 				t.Errorf("block (-want +got):\n%s", diff)
 			}
-			if !strings.Contains(block.Message, tc.says) {
+			if !strings.Contains(block.Message+block.AlsoBlockedBy(), tc.says) {
 				t.Errorf("message %q does not say %q", block.Message, tc.says)
 			}
 		})

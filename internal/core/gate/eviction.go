@@ -23,8 +23,7 @@ func checkEviction(input Input) *Block {
 		block.Message = blocked
 	case downtime != "" && !input.Policy.AcceptsDowntime():
 		block.Wait = requeststatus.Downtime
-		block.Message = textutil.JoinParts(downtime,
-			"add replicas beyond maxUnavailable, or allow the downtime with restart.downtime: Accept in the workload's policies")
+		block.Message = downtime
 	default:
 		return nil
 	}

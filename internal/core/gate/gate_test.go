@@ -138,11 +138,11 @@ func TestMessagesForSchedulesThatHaveToBeOpenTogether(t *testing.T) {
 		},
 		"two that are never open together": {
 			[]policy.Policy{policyOf("days", false, allow("0 12 * * *", "")), nights},
-			"the schedules of policies days, nights are not open at the same time within the next 366 days; change the windows, or run kubectl kick restart --override",
+			"the schedules of policies days, nights are not open at the same time within the next 366 days",
 		},
 		"one of two that never opens": {
 			[]policy.Policy{nights, policyOf("shut", false, deny("* * * * *"), allow("0 2 30 2 *", ""))},
-			"the schedule of policy shut does not open within the next 366 days; change the windows, or run kubectl kick restart --override",
+			"the schedule of policy shut does not open within the next 366 days",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -18,7 +18,11 @@ func checkHelmRelease(input Input) *Block {
 	if block == nil {
 		return nil
 	}
-	return &Block{Wait: block.Wait, Message: block.Message, RecheckAt: block.RecheckAt}
+	result := &Block{Wait: block.Wait, Message: block.Message, RecheckAt: block.RecheckAt, Reported: block == input.HelmRelease.ReportedBlock}
+	if block.MayAwaitRestart {
+		result.Steps = block.Row().Advice(input.Target)
+	}
+	return result
 }
 
 func (i Input) helmInput() helm.Input {

@@ -96,8 +96,8 @@ func TestUnderAHelmReleaseOnlyABrokenWorkloadRestartsBeforeTheEnd(t *testing.T) 
 			if block == nil {
 				block = &gate.Block{}
 			}
-			if block.Reason != tc.reason || !strings.Contains(block.Message, tc.says) {
-				t.Errorf("%q: %q, want %q: %q", block.Reason, block.Message, tc.reason, tc.says)
+			if block.Reason != tc.reason || !strings.Contains(told(*upgrade.Input), tc.says) {
+				t.Errorf("%q: %q, want %q: %q", block.Reason, told(*upgrade.Input), tc.reason, tc.says)
 			}
 		})
 	}

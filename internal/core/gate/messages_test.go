@@ -80,7 +80,7 @@ func TestWhatABlockSays(t *testing.T) {
 			t.Errorf("%s: nothing blocks", name)
 			continue
 		}
-		if unwanted := tc.omits != "" && strings.Contains(block.Message, tc.omits); unwanted || !strings.Contains(block.Message, tc.says) {
+		if unwanted := tc.omits != "" && strings.Contains(told(tc.input), tc.omits); unwanted || !strings.Contains(told(tc.input), tc.says) {
 			t.Errorf("%s: %q, want %q without %q", name, block.Message, tc.says, tc.omits)
 		}
 	}
@@ -165,7 +165,7 @@ func failedCanaryInput(peer canary.Peer) gate.Input {
 }
 
 func TestAFailedCanaryHasTheWordsThatEarlierPluginsSearchFor(t *testing.T) {
-	message := gate.Evaluate(failedCanaryInput(canary.Peer{})).Message
+	message := told(failedCanaryInput(canary.Peer{}))
 	for _, words := range []string{"a canary in another namespace", "secret/db", "kubectl kick proceed"} {
 		if !strings.Contains(message, words) {
 			t.Errorf("%q lacks %q", message, words)
@@ -184,7 +184,7 @@ func TestABlockSaysWhetherItOffersToProceed(t *testing.T) {
 		"a failed canary whose copy was fixed": {failedCanaryInput(canary.Peer{CopyChangedAgain: true}), false},
 		"a failed canary in the status":        {reported, true},
 	} {
-		if got := gate.Evaluate(tc.input).OffersProceed; got != tc.want {
+		if got := strings.Contains(gate.Evaluate(tc.input).Steps.String(), "kubectl kick proceed"); got != tc.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

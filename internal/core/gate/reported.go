@@ -5,6 +5,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
 // The plugin reads no record of Helm, and its user may not be allowed to read the GitOps owner. It then goes by the request's status.
@@ -21,7 +22,7 @@ func reportedOwnerBlock(input Input) *Block {
 	if !byOwner && !bySyncWindow && wait != requeststatus.ConfigurationError {
 		return nil
 	}
-	return &Block{Wait: wait, Message: reported.Message, OpensAt: reported.RequeueAt}
+	return &Block{Wait: wait, Message: textutil.FirstPart(reported.Message), Reported: true, OpensAt: reported.RequeueAt}
 }
 
 // reportedAsNeeded reports whether the manager has let the restart past the owner's sync state. The Pods decide if the request has not

@@ -18,11 +18,8 @@ func outsideSchedule(input Input) *Block {
 	var schedules []schedule.Schedule
 	for _, p := range input.Policy.Policies {
 		if p.Schedule.Invalid() {
-			return &Block{
-				Wait: requeststatus.ScheduleInvalid,
-				Message: textutil.JoinParts("the schedule of policy "+p.Name+" is invalid and blocks all restarts",
-					"see the policy's status for the error"),
-			}
+			message := "the schedule of policy " + p.Name + " is invalid and blocks all restarts"
+			return &Block{Wait: requeststatus.ScheduleInvalid, Message: message}
 		}
 		schedules = append(schedules, p.Schedule)
 	}
@@ -36,8 +33,7 @@ func outsideSchedule(input Input) *Block {
 	switch {
 	case opening.Never:
 		block.Wait = requeststatus.NeverOpens
-		block.Message = textutil.JoinParts(whyNeverOpen(input)+" within the next 366 days",
-			"change the windows, or run kubectl kick restart --override")
+		block.Message = whyNeverOpen(input) + " within the next 366 days"
 		for _, s := range schedules { // A window with dates may begin or end later than that.
 			block.RecheckAt = timeutil.Earliest(block.RecheckAt, s.NextDate(input.Now))
 		}

@@ -68,8 +68,7 @@ func RevertBlock(secret sourceref.Source, revert sourcerecord.Revert) *Block {
 		return blockUntil(requeststatus.PodsDisagree, until, textutil.JoinParts(
 			secret.DisplayName()+" keeps alternating between values, because the Pods that mount its SecretProviderClass have different "+
 				"versions and the Secrets Store CSI driver syncs the Secret from each Pod",
-			fmt.Sprintf("KICK does not restart for this Secret until one value has lasted %s", sourcerecord.CSIResyncPeriod),
-			"restart the workloads with the oldest of those Pods, or enable rotation in the driver"))
+			fmt.Sprintf("KICK does not restart for this Secret until one value has lasted %s", sourcerecord.CSIResyncPeriod)))
 	case revert.ToOlderContent:
 		return blockUntil(requeststatus.QuietPeriod, until, textutil.JoinParts(
 			secret.DisplayName()+" is back at an earlier value, which the Secrets Store CSI driver may have synced from a Pod that has "+

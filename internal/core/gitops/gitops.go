@@ -75,8 +75,6 @@ func (a Availability) describeNotFound() string {
 type Block struct {
 	requeststatus.Wait
 	Message string
-	// Advice replaces the usual way out of a wait for a sync, empty to keep that.
-	Advice string
 	// OpensAt is when sync windows open, zero if not known.
 	OpensAt time.Time
 	// RecheckAt is when to check again if no event comes first, zero for never.

@@ -34,24 +34,6 @@ func (e Effective) FreezeAt(at time.Time) *Freeze {
 	return nil
 }
 
-// Command returns the command that bypasses the freeze. The target is a source or a workload, followed by the flags for its namespaces.
-func (f *Freeze) Command(target string) string {
-	command := "kubectl kick restart " + target + " --override"
-	if f.Suspended {
-		command += " --override-suspend"
-	}
-	return command
-}
-
-// EmergencyHint tells the user to run Command in an emergency. Put the hint at the end of a message, so that the command is easy to copy.
-func (f *Freeze) EmergencyHint(target string) string {
-	who := "run: "
-	if f.Suspended {
-		who = "a user with the override role who may edit the suspended policy can run: "
-	}
-	return "in an emergency, such as a leaked credential, " + who + f.Command(target)
-}
-
 // SuspendedPolicies lists the suspended policies, as ManualRestart.OverrideSuspend names them.
 func (e Effective) SuspendedPolicies() (references []string) {
 	for _, p := range e.Policies {

@@ -46,6 +46,7 @@ func (d decision) withCertificateWarning(step Step) Step {
 	if status.Gate != nil {
 		status.Gate.Message = message
 	}
+	step.Cause = textutil.JoinParts(step.Cause, warning)
 	return step
 }
 
@@ -73,8 +74,7 @@ func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk strin
 	case !opensAt.IsZero() && opensAt.Before(expiresAt):
 		return time.Time{}, ""
 	case gate.Reason == v1alpha1.ReasonOutsideSchedule, gate.Reason == v1alpha1.ReasonNeverOpens:
-		return time.Time{}, textutil.JoinParts(", before the schedule opens",
-			"set schedule.expiry in the policy, or run kubectl kick restart --override")
+		return time.Time{}, textutil.JoinParts(", before the schedule opens", "set schedule.expiry in the policy to restart in time")
 	case !opensAt.IsZero():
 		return time.Time{}, needsRestart
 	default:

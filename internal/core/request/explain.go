@@ -18,8 +18,6 @@ type Explanation struct {
 	// Gate holds the result of each check, and GateInput the input of the checks.
 	Gate      []gate.CheckResult
 	GateInput gate.Input
-	// EmergencyAdvice names the command that bypasses the freeze which blocks the restart, empty for none.
-	EmergencyAdvice string
 }
 
 // Explain decides as Next does, and says why. The status is nil for a workload without a request. The facts have to be complete: live
@@ -34,9 +32,6 @@ func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Se
 	looksOpen := explanation.Step.Block == nil || explanation.Step.Block.EndsSoon()
 	if a.Situation == assess.RestartDuringRollout && looksOpen && explanation.GateInput.OnlyManagerKnows() {
 		explanation.Step = Step{Status: *d.before} // During a rollout, only the message shows what blocks the next restart.
-	}
-	if block := gate.Evaluate(explanation.GateInput); block != nil {
-		explanation.EmergencyAdvice = restartOf(d).emergencyAdvice(block)
 	}
 	return explanation
 }

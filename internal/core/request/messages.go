@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
@@ -13,43 +14,42 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// undoAdvice is only for somebody else's rollout.
-const undoAdvice = "fix the workload or run kubectl rollout undo, and KICK then restarts the Pods that are still stale"
-
 // maxRolloutMessage leaves room for the advice in a message.
 const maxRolloutMessage = 700
 
-// blockerMessage says why the rollout cannot continue, and what to do. It advises no undo of KICK's own restart, which would end it.
-func (d decision) blockerMessage() string {
-	state := rolloutMessage(d.facts)
+// awaitBlocker says why the rollout cannot continue, and what to do. It advises no undo of KICK's own restart, which would end it.
+func (d decision) awaitBlocker(phase v1alpha1.Phase) Step {
+	steps := advice.Say("fix the workload, and KICK then restarts the Pods that are still stale")
+	if !d.facts.Rollout.HasReleases {
+		steps = append(steps, advice.Undo.On(d.target(), "to go back to the previous revision")...)
+	}
 	switch blocker := d.Blocker; {
 	case blocker.Pod != "":
-		return textutil.JoinParts("the workload's controller does not replace any Pod while Pod "+blocker.Pod+" is not ready", state,
-			"delete Pod "+blocker.Pod+" to let the rollout continue")
+		return d.blocked(phase, "the workload's controller does not replace any Pod while Pod "+blocker.Pod+" is not ready",
+			advice.Say("delete Pod "+blocker.Pod+" to let the rollout continue"))
 	case blocker.StillDown != "":
-		return textutil.JoinParts("Pod "+blocker.StillDown+" was down before the restart, and blocks it", state,
-			"fix Pod "+blocker.StillDown+", and the restart continues")
+		return d.blocked(phase, "Pod "+blocker.StillDown+" was down before the restart, and blocks it",
+			advice.Say("fix Pod "+blocker.StillDown+", and the restart continues"))
 	case blocker.PodsRefused:
-		return textutil.JoinParts("the API server refuses the new Pods", state,
-			"raise the quota or remove the other cause, and the rollout continues when the workload's controller tries again")
+		return d.blocked(phase, "the API server refuses the new Pods",
+			advice.Say("raise the quota or remove the other cause, and the rollout continues when the workload's controller tries again"))
 	case blocker.NotBegun:
-		return textutil.JoinParts("the rollout has not begun", state,
-			"check that the workload's controller runs, and that no quota refuses the new revision")
+		return d.blocked(phase, "the rollout has not begun",
+			advice.Say("check that the workload's controller runs, and that no quota refuses the new revision"))
 	case d.Situation != assess.OtherRolloutBlocked:
-		return textutil.JoinParts("the new Pods of the restart cannot start", state, "fix the cause, and the restart continues")
+		return d.blocked(phase, "the new Pods of the restart cannot start", requeststatus.RolloutBlocked.Row().Advice(d.target()))
 	case !blocker.CannotStart && len(d.RequiredResults().NotInTemplate().NotInPods()) == 0:
-		return textutil.JoinParts("the current rollout is stuck, and its Pods already have the change", state, undoAdvice)
+		return d.blocked(phase, "the current rollout is stuck, and its Pods already have the change", steps)
 	default:
-		return textutil.JoinParts("no Pod of the current rollout has started, and a restart cannot fix that", state, undoAdvice)
+		return d.blocked(phase, "no Pod of the current rollout has started, and a restart cannot fix that", steps)
 	}
 }
 
-const podsCrashing = "the new Pods are crashing after the restart"
-
-func podsCrashingMessage(facts *assess.Facts) string {
-	return textutil.JoinParts(podsCrashing, rolloutMessage(facts),
-		"if the new value is the cause, fix the Secret or ConfigMap and KICK restarts the workload again")
+func (d decision) blocked(phase v1alpha1.Phase, cause string, steps advice.Steps) Step {
+	return d.advise(phase, v1alpha1.ReasonRolloutBlocked, textutil.JoinParts(cause, rolloutMessage(d.facts)), steps)
 }
+
+const podsCrashing = "the new Pods are crashing after the restart"
 
 func (d decision) stampRemovedMessage() string {
 	return textutil.JoinParts(removalMessage(d.facts)+", and KICK sets it again if Pods are still stale",
@@ -57,13 +57,15 @@ func (d decision) stampRemovedMessage() string {
 }
 
 func (d decision) stampRemovedTooOftenMessage(attempts int32) string {
-	return textutil.JoinParts(fmt.Sprintf("%s %d times, so KICK has stopped trying until the next change or kubectl kick restart",
-		removalMessage(d.facts), attempts), removalCause(d.facts, d.Restart.Stamp))
+	return d.withRetry(fmt.Sprintf("%s %d times, so KICK has stopped trying until the next change", removalMessage(d.facts), attempts))
 }
 
 func (d decision) rolledBackMessage() string {
-	return textutil.JoinParts("the restart was rolled back before it finished, by kubectl rollout undo or a tool, so some Pods were "+
-		"left stale", "KICK tries again at the next change, or when you run kubectl kick restart", removalCause(d.facts, d.Restart.Stamp))
+	return d.withRetry("the restart was rolled back before it finished, by a user or a tool, so some Pods stay stale until the next change")
+}
+
+func (d decision) withRetry(cause string) string {
+	return withAdvice(textutil.JoinParts(cause, removalCause(d.facts, d.Restart.Stamp)), advice.Restart.On(d.target(), "to retry"))
 }
 
 // deployToolAdvice is for a tool whose manifest shows no cause. Ignoring the annotation does not help against a tool that replaces the
@@ -107,11 +109,10 @@ func rolloutMessage(facts *assess.Facts) string {
 	parts := []string{facts.Rollout.Message}
 	if nodes := facts.NotReadyNodes(); len(nodes) > 0 {
 		parts = append(parts, "nodes that are not ready: "+textutil.JoinShort(nodes))
-	} else if facts.Nodes.Forbidden != "" {
-		parts = append(parts, "the Pods' nodes were not checked: "+facts.Nodes.Forbidden)
 	}
-	if facts.Diagnosis.Text != "" {
-		parts = append(parts, facts.Diagnosis.Text)
+	parts = append(parts, facts.Diagnosis.Text)
+	if len(facts.NotReadyNodes()) == 0 && facts.Nodes.Forbidden != "" {
+		parts = append(parts, "the Pods' nodes were not checked: "+facts.Nodes.Forbidden)
 	}
 	return textutil.Truncate(textutil.JoinParts(parts...), maxRolloutMessage)
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -55,6 +56,9 @@ type Step struct {
 	CheckedScopes freshness.Scopes
 	// Claim lists the concurrency limits that the restart counts against. It is valid for NeedConcurrency too.
 	Claim gate.ConcurrencyClaim
+	// Cause is the message of a wait without its Advice. Both are empty for a request that has ended.
+	Cause  string
+	Advice advice.Steps
 	// Block is the block of the gate that the message in Status describes, nil for none.
 	Block *gate.Block
 	// AwaitedCanaries are the canaries that the request waits for.
@@ -148,13 +152,11 @@ func (d decision) act() Step {
 	case assess.OtherRollout:
 		return d.awaitOtherRollout()
 	case assess.OtherRolloutBlocked:
-		return d.wait(requeststatus.RolloutBlocked.Phase, requeststatus.RolloutBlocked.Reason, d.blockerMessage())
+		return d.awaitBlocker(v1alpha1.PhaseWaitingForRollout)
 	case assess.OwnRollout:
 		return d.followRollout()
 	case assess.PausedDuringRestart:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused,
-			textutil.JoinParts("the Deployment is paused in the middle of the restart",
-				"run kubectl rollout resume to let the restart continue"))
+		return d.adviseByReason(v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused, "the Deployment is paused in the middle of the restart")
 	case assess.AwaitingReplacement:
 		return d.awaitReplacement()
 	case assess.EvictionsFailing:
@@ -233,9 +235,9 @@ func (d decision) interrupt() Step {
 	if attempt.Need != assess.NeedNothing || attempt.Stamp != "" {
 		return attempt
 	}
-	followed := d.followRollout().Status
-	reason := followed.Ready().Reason
-	state := followed.Ready().Message
+	followed := d.followRollout()
+	reason := followed.Status.Ready().Reason
+	state := followed.Status.Ready().Message
 	next := "the restart for a newer change of " + textutil.JoinShort(displayNames(d.ChangesToDeliver))
 	if d.Manual != nil {
 		next = "the manual restart"
@@ -252,7 +254,7 @@ func (d decision) interrupt() Step {
 	case reason == v1alpha1.ReasonRollingOut:
 		state = unready
 	}
-	step := d.wait(followed.Phase, reason, textutil.JoinParts(state, next+" has to wait: "+attempt.Status.Ready().Message))
+	step := d.advise(followed.Status.Phase, reason, textutil.JoinParts(state, next+" has to wait: "+attempt.Cause), attempt.Advice)
 	step.Block = attempt.Block
 	step.RecheckAt = timeutil.Earliest(step.RecheckAt, attempt.RecheckAt)
 	return step
@@ -264,9 +266,10 @@ func (d decision) followRollout() Step {
 	case d.Soak.Pending():
 		return d.soak()
 	case d.Crashing && d.Blocker.StillDown == "":
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, podsCrashingMessage(d.facts))
+		cause := textutil.JoinParts(podsCrashing, rolloutMessage(d.facts))
+		return d.adviseByReason(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, cause)
 	case d.Blocker != progress.Blocker{}:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.blockerMessage())
+		return d.awaitBlocker(v1alpha1.PhaseExecuting)
 	case d.Progress.Tracked:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced: "+rolloutMessage(d.facts))
 	default:
@@ -302,8 +305,7 @@ func (d decision) awaitOtherRollout() Step {
 
 // awaitResume waits for somebody to resume a paused Deployment. KICK never restarts a paused Deployment.
 func (d decision) awaitResume() Step {
-	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused,
-		textutil.JoinParts("the Deployment is paused", "after kubectl rollout resume, KICK restarts it if its Pods are still stale"))
+	step := d.adviseByReason(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused, "the Deployment is paused")
 	step.Status.Progress = nil
 	return d.withCertificateWarning(step)
 }

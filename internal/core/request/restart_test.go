@@ -120,20 +120,16 @@ func TestWhatABlockedRestartAdvises(t *testing.T) {
 		wantTarget  string
 		wantIgnored bool
 	}{
-		"a suspension":                  {d: decisionWith(suspended, settings), wantTarget: "secret/db"},
+		"a suspension":                  {d: decisionWith(suspended, settings), wantTarget: "deployment/web"},
 		"a suspension, and an override": {d: decisionWith(suspended, overridden), wantTarget: "deployment/web"},
 		"without the webhook":           {d: decisionWith(suspended, overridden, unchecked), wantIgnored: true},
 	} {
 		tc.d.facts.Target = "deployment/web"
-		message := summaryOf(restartOf(tc.d).waitAtGate(&gate.Block{Wait: requeststatus.PolicySuspended, Overridable: true}, gate.Input{}))
+		message := summaryOf(restartOf(tc.d).waitAtGate(&gate.Block{Wait: requeststatus.PolicySuspended, Overridable: true}, restartOf(tc.d).gateInput()))
 		advised := strings.Contains(message, "kubectl kick restart "+tc.wantTarget)
 		if advised != (tc.wantTarget != "") || strings.Contains(message, ignored) != tc.wantIgnored {
 			t.Errorf("%s: %s", name, message)
 		}
-	}
-	facts := *decisionWith(suspended).facts
-	if got := Explain(nil, facts, Settings{}, decidedAt).EmergencyAdvice; !strings.Contains(got, "--override-suspend") {
-		t.Errorf("explain advises %q", got)
 	}
 }
 

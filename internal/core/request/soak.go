@@ -35,9 +35,9 @@ func (d decision) soak() Step {
 	}
 	switch {
 	case d.facts.Rollout.OnDelete && d.Soak.OverduePod != "": // No deadline ends such a restart.
-		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.Soak.OverduePod, goal))
+		return d.advise(phase, v1alpha1.ReasonRolloutBlocked, soakOverdueMessage(d.Soak.OverduePod, goal), onDeleteAdvice)
 	case d.facts.Rollout.OnDelete && d.Readiness.OverduePod() != nil:
-		return d.wait(phase, v1alpha1.ReasonRolloutBlocked, d.overduePodMessage())
+		return d.awaitOverduePod(phase)
 	case phase == v1alpha1.PhaseWaitingForRollout:
 		return d.wait(phase, v1alpha1.ReasonRolloutInProgress, message)
 	case d.Soak.RestartedPod != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:

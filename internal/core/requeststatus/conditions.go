@@ -19,11 +19,6 @@ func IsStalled(status *v1alpha1.KickRequestStatus) bool {
 	return meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
 }
 
-// stallsLater reports whether a request with this reason becomes Stalled once its state has lasted for StalledAfter.
-func stallsLater(reason string) bool {
-	return reason == v1alpha1.ReasonProgressing || reason == v1alpha1.ReasonStamping || waits[reason].kind == stallsIfItLasts
-}
-
 // waitBegan returns since when a request has been waiting, if it has the given reason now. It is zero if the wait only begins.
 func waitBegan(status *v1alpha1.KickRequestStatus, reason string) time.Time {
 	switch {
@@ -46,7 +41,7 @@ func WaitedFor(status *v1alpha1.KickRequestStatus, reason string, now time.Time)
 // StallsAt returns when a request becomes Stalled only because its wait lasts, and zero for never.
 func StallsAt(status *v1alpha1.KickRequestStatus) time.Time {
 	reason := status.Ready().Reason
-	if began := waitBegan(status, reason); stallsLater(reason) && !began.IsZero() {
+	if began := waitBegan(status, reason); rows[reason].length == stallsLater && !began.IsZero() {
 		return began.Add(StalledAfter)
 	}
 	return time.Time{}
@@ -56,9 +51,8 @@ func StallsAt(status *v1alpha1.KickRequestStatus) time.Time {
 // message and no time. Of the first three, one is True in every state.
 func Conditions(phase v1alpha1.Phase, reason string, waited time.Duration) []metav1.Condition {
 	statusOf := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
-	needsUser := reason == v1alpha1.ReasonRestartDenied || reason == v1alpha1.ReasonPodsCrashing || waits[reason].kind == needsUserAction
-	lasts := stallsLater(reason) && waited >= StalledAfter
-	stalled := needsUser || lasts || phase == v1alpha1.PhaseFailed
+	lasts := rows[reason].length == stallsLater && waited >= StalledAfter
+	stalled := rows[reason].length == stalls || lasts || phase == v1alpha1.PhaseFailed
 	restarted := metav1.ConditionUnknown
 	if phase.Terminal() {
 		restarted = statusOf[phase == v1alpha1.PhaseSucceeded]

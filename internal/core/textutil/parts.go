@@ -23,10 +23,5 @@ func FirstPart(message string) string {
 	return first
 }
 
-// WithoutPart undoes the addition of a part to a message.
-func WithoutPart(message, part string) string {
-	return strings.Replace(message, partSeparator+part, "", 1)
-}
-
 // OnePart prepares the text of a user or of another program for the first part of a message, so that FirstPart keeps all of that text.
 func OnePart(text string) string { return strings.ReplaceAll(text, partSeparator, ", ") }

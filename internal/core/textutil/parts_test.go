@@ -26,10 +26,3 @@ func TestATableShowsTheFirstPartOfAMessage(t *testing.T) {
 		}
 	}
 }
-
-func TestWithoutPartLeavesTheOtherParts(t *testing.T) {
-	advice := textutil.JoinParts("ask", "then wait")
-	if got := textutil.WithoutPart(textutil.JoinParts("frozen", advice, "expires"), advice); got != "frozen; expires" {
-		t.Errorf("got %q", got)
-	}
-}

@@ -23,6 +23,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
@@ -107,10 +108,15 @@ func (c *Cluster) Workloads() *workload.Client {
 	return &workload.Client{Live: c.Client, IndexLocally: true}
 }
 
-// Workload reads a workload that has to exist.
+// Workload reads a workload that has to exist. The name may also come from a KickRequest whose name is shortened.
 func (c *Cluster) Workload(ctx context.Context, key workload.Key) (*workload.Workload, error) {
 	target, err := c.Workloads().GetLive(ctx, key)
-	if err == nil && target == nil {
+	if missing := err == nil && target == nil; missing {
+		var r v1alpha1.KickRequest
+		name := client.ObjectKey{Namespace: key.Namespace, Name: request.Name(key.Kind, key.Name)}
+		if c.Client.Get(ctx, name, &r) == nil && TargetOf(&r) != key {
+			return c.Workload(ctx, TargetOf(&r))
+		}
 		err = fmt.Errorf("%s was not found in namespace %s", key.ID(), key.Namespace)
 	}
 	return target, err

@@ -3,6 +3,7 @@ package connection
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -61,7 +62,7 @@ func (c *Cluster) Requests(ctx context.Context, allNamespaces bool) (*v1alpha1.K
 // RequestLists holds the requests by namespace. The empty namespace stands for all.
 type RequestLists map[string]*v1alpha1.KickRequestList
 
-// RequestsIn lists the requests of some namespaces.
+// RequestsIn lists the requests of some namespaces. It fails for a named namespace that does not exist.
 func (c *Cluster) RequestsIn(ctx context.Context, selected Namespaces) (RequestLists, error) {
 	namespaces, err := c.Resolve(ctx, selected)
 	lists := RequestLists{}
@@ -69,6 +70,9 @@ func (c *Cluster) RequestsIn(ctx context.Context, selected Namespaces) (RequestL
 		lists[namespace] = &v1alpha1.KickRequestList{}
 		if err := c.Client.List(ctx, lists[namespace], client.InNamespace(namespace)); err != nil {
 			return nil, fmt.Errorf("list KickRequests: %w", err)
+		}
+		if len(lists[namespace].Items) == 0 && selected.Selector == nil {
+			err = errors.Join(err, c.CheckNamespace(ctx, namespace))
 		}
 	}
 	return lists, err

@@ -147,7 +147,7 @@ func (c *checker) reportError(err error, what string) bool {
 	case meta.IsNoMatchError(err):
 		c.report(Skipped, crdFix, "cannot check %s: the CRD is not installed", what)
 	case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
-		c.report(Skipped, "run kubectl kick doctor as an administrator", "cannot check %s: you do not have the permission", what)
+		c.report(Skipped, "as an administrator, run: kubectl kick doctor", "cannot check %s: you do not have the permission", what)
 	default:
 		c.report(Problem, "fix the cause of this error, then run kubectl kick doctor again", "cannot check %s: %v", what, err)
 	}

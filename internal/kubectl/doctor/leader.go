@@ -31,10 +31,10 @@ func checkLeader(ctx context.Context, c *checker) {
 		_, answer := c.AskForHealth()
 		switch found := answer.WithoutLeader(); {
 		case found.Unknown != "":
-			c.report(Problem, "run kubectl kick doctor as an administrator", "cannot tell whether KICK works: %s", found.Unknown)
+			c.report(Problem, "as an administrator, run: kubectl kick doctor", "cannot tell whether KICK works: %s", found.Unknown)
 			return
 		case answer.NotPermitted:
-			c.report(Problem, "run kubectl kick doctor as an administrator", "KICK seems not to be running: %s", found.NotRunning)
+			c.report(Problem, "as an administrator, run: kubectl kick doctor", "KICK seems not to be running: %s", found.NotRunning)
 			return
 		case found.NotRunning == "":
 			c.hasLeader = true
@@ -46,7 +46,7 @@ func checkLeader(ctx context.Context, c *checker) {
 	case leader == health.Leader{}:
 		c.report(Problem, fix, "no leader has been elected: the Lease %s/%s does not exist", c.Namespace, v1alpha1.LeaderLease)
 	case leader.Pod == "" && !leader.Absent(c.Now()): // The other replicas may not have noticed yet that the Lease is free.
-		c.report(Warning, "run kubectl kick doctor again in a few seconds",
+		c.report(Warning, "in a few seconds, run: kubectl kick doctor",
 			"the leader has just stepped down, which is normal during an upgrade")
 	case leader.Pod == "" || leader.RenewedAt.IsZero():
 		c.report(Problem, fix, "there is no leader, so KICK restarts nothing")

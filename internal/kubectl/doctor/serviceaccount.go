@@ -75,7 +75,7 @@ func (c *checker) serviceAccountClient(ctx context.Context, subject string) clie
 		return nil
 	}
 	if !review.Status.Allowed {
-		c.report(Skipped, "run kubectl kick doctor as an administrator", "cannot check %s: you may not impersonate %s",
+		c.report(Skipped, "as an administrator, run: kubectl kick doctor", "cannot check %s: you may not impersonate %s",
 			subject, c.serviceAccountUser())
 		return nil
 	}

@@ -394,7 +394,7 @@ func TestAReasonThatRepeatsThePhaseIsShownOnce(t *testing.T) {
 func TestAnUnmanagedRolloutNeedsItsKindInThePolicy(t *testing.T) {
 	in := situation(func(in *explain.Input) { in.Facts.Policy.Policies = nil })
 	in.Kind = v1alpha1.ArgoRollout
-	if toDo := explain.Of(in).Answer.ToDo; !strings.Contains(toDo, "spec.discovery.kinds") {
+	if toDo := explain.Of(in).Answer.ToDo.String(); !strings.Contains(toDo, "spec.discovery.kinds") {
 		t.Error(toDo)
 	}
 }

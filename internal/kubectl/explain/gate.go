@@ -30,6 +30,7 @@ func gateChecksOf(in Input, explanation request.Explanation) []GateCheck {
 			}
 		case result.Overridden:
 			check.Detail = "bypassed with an override by " + in.Facts.Manual.RequestedBy
+		case result.Name == gate.CheckMissingSources && in.SourceForbidden: // The user cannot see whether they exist.
 		default:
 			check.Detail = result.WhyOpen(explanation.GateInput)
 		}

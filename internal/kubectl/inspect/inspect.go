@@ -17,6 +17,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -105,7 +106,7 @@ func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (expl
 	report := explain.Of(input)
 	if !i.installed.Watches(target.Key.Namespace) {
 		report.Decision = explain.Decision{Action: explain.ActionNothing, Message: "KICK does not watch this namespace"}
-		const toDo = "add the namespace to the chart value watchNamespaces"
+		toDo := advice.Say("add the namespace to the chart value watchNamespaces")
 		report.Answer = explain.Answer{State: "is not managed by KICK", Why: report.Decision.Message, ToDo: toDo}
 	}
 	return report, nil

@@ -61,6 +61,14 @@ func (r *records) Get(key source.Key) *sourcerecord.Record {
 	return nil
 }
 
+// existed reports whether the ledger, or without it the request, shows that KICK has read a source.
+func (r *records) existed(key source.Key) bool {
+	if r.ledger != nil {
+		return r.ledger.Get(key) != nil
+	}
+	return r.recordFromRequest(key) != nil
+}
+
 // recordFromRequest builds a record from the status of the request. The status has no versions, so the current version is assumed.
 func (r *records) recordFromRequest(name source.Key) *sourcerecord.Record {
 	if r.request == nil {

@@ -90,7 +90,7 @@ func (s *sourceStates) stateOf(
 	case metadata == nil && reference.Required:
 		return explain.SourceState{Status: explain.Missing, Detail: "does not exist, and new Pods cannot start without it"}
 	case metadata == nil:
-		return explain.SourceState{Status: explain.Missing, Detail: "does not exist, and is optional"}
+		return explain.SourceState{Status: explain.Missing, Detail: "does not exist, and is optional", Deleted: s.records.existed(key)}
 	case metadata.Labels[policy.IgnoreLabel] == "true":
 		return explain.SourceState{Status: explain.Ignored, Detail: "has the label " + policy.IgnoreLabel}
 	case !effective.Managed():

@@ -14,6 +14,8 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -152,10 +154,15 @@ func notUpToDate(report *scan.Report) (consumers []consumer) {
 // requestRestarts requests the restarts, and returns those that will run without an action by the user.
 func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consumer) (restarts []requestedRestart, err error) {
 	var policies []policy.Policy
+	var workloads []*workload.Workload
 	forbidden := false
 	for _, c := range targets {
+		workloads = append(workloads, c.Target.Workload)
 		policies = append(policies, c.Target.Policy.Policies...)
 		forbidden = forbidden || c.Target.PoliciesForbidden
+	}
+	if r.options.Override {
+		warnOfPrice(ctx, r.Session, workloads)
 	}
 	writer, err := newRequester(ctx, r.Session, r.options, policies, forbidden)
 	if err != nil {
@@ -210,11 +217,11 @@ func (r *consumerRestart) blockedMessage(c consumer, restart requestedRestart, f
 	case started && !requeststatus.Restarting(&restart.request.Status) && !c.Restart.Automatic:
 		return c.namespace + ": " + c.Message()
 	case c.Target.Workload.RolloutState().Paused:
-		return fmt.Sprintf("%s: the restart waits, because the Deployment is paused; to fix: kubectl rollout resume %s -n %s",
-			c.key(), c.Owner, c.namespace)
+		return c.key() + ": the restart waits, because the Deployment is paused; " +
+			advice.Resume.On(advice.In(c.namespace, c.Owner), "to fix").String()
 	case c.Target.BlockingPod != "":
-		return fmt.Sprintf("%s: its controller replaces no Pod while Pod %s is not ready; to fix: kubectl delete pod %[2]s -n %s",
-			c.key(), c.Target.BlockingPod, c.namespace)
+		return fmt.Sprintf("%s: its controller replaces no Pod while Pod %s is not ready; %s",
+			c.key(), c.Target.BlockingPod, advice.Delete.On(advice.In(c.namespace, "pod/"+c.Target.BlockingPod), "to fix"))
 	case forecast.stalled, forecast.needsAction && r.options.Override:
 		return c.key() + ": " + forecast.text
 	default:

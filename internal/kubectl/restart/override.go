@@ -8,7 +8,11 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/requestview"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
@@ -58,4 +62,28 @@ func useClusterOverrideForCanary(ctx context.Context, s *session.Session, follow
 			"clusterkickpolicies, which only a ClusterRoleBinding grants", policies[0].DisplayName())
 	}
 	return allowed, err
+}
+
+// maxInspected limits the workloads whose checks delay an override, which may be for an emergency.
+const maxInspected = 20
+
+// warnOfPrice names what an override bypasses besides the windows. A failed read never stops the override.
+func warnOfPrice(ctx context.Context, s *session.Session, targets []*workload.Workload) {
+	for _, target := range targets[:min(len(targets), maxInspected)] {
+		var report explain.Report
+		inspector, err := inspect.New(ctx, s.Cluster, target.Key.Namespace)
+		if err == nil {
+			report, err = inspector.Report(ctx, target)
+		}
+		if err != nil {
+			report.OverridePrice = []string{"cannot tell what the override bypasses: " + err.Error()}
+		}
+		for _, line := range report.OverridePrice {
+			s.PrintErrLine("Warning: %s in namespace %s: %s", target.Key.ID(), target.Key.Namespace, line)
+		}
+	}
+	if more := len(targets) - maxInspected; more > 0 {
+		s.PrintErrLine("Warning: for %s, this command has not checked what the override bypasses",
+			textutil.Plural(more, "more workload", "more workloads"))
+	}
 }

@@ -37,7 +37,7 @@ func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
 		request("c", waitingFor("gone", "KickPolicy/p")),
 	}
 	for name, want := range map[string]string{
-		"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started", "gone": "restart deployment/c --override",
+		"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started", "gone": "to restart only this workload without its canary",
 	} {
 		if _, err := findCanaryGroup(requests, workload.Key{Kind: v1alpha1.Deployment, Name: name}, false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", name, err, want)

@@ -10,10 +10,12 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -25,7 +27,9 @@ type checker struct {
 	followed  map[source.Key]bool
 	histories map[source.Key]*sourceHistory
 	// requested holds the changes that the requests of each namespace name.
-	requested     map[string]freshness.Changes
+	requested map[string]freshness.Changes
+	// stalled holds the requests of each namespace that need a person.
+	stalled       map[string][]*v1alpha1.KickRequest
 	manualReaders []string
 }
 
@@ -34,12 +38,16 @@ func (i *inventory) check() *Report {
 	report := &Report{
 		Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads,
 		source: i.query.Source, withoutKick: i.kickAbsent() && len(i.policies)+len(i.requests) == 0,
-		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll, replacements: map[types.NamespacedName]string{},
+		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll, replacements: map[types.NamespacedName]advice.Steps{},
 	}
 	report.Notes = i.allNotes()
 	report.unhealthy = i.unhealthyWorkloads()
 	c.requested = map[string]freshness.Changes{}
+	c.stalled = map[string][]*v1alpha1.KickRequest{}
 	for _, request := range i.requests {
+		if requeststatus.IsStalled(&request.Status) {
+			c.stalled[request.Namespace] = append(c.stalled[request.Namespace], request)
+		}
 		c.requested[request.Namespace] = c.requested[request.Namespace].Merge(facts.ChangesIn(&request.Status))
 	}
 	for _, o := range i.owners {
@@ -93,7 +101,7 @@ func (i *inventory) check() *Report {
 func (i *inventory) allNotes() []string {
 	notes := slices.Concat(i.notes, i.forbiddenPolicyReads)
 	switch {
-	case i.kick != nil && !i.kick.Ready():
+	case i.kickDown():
 		notes = append(notes, "KICK is not running, so it does not record changes or restart workloads: run kubectl kick doctor")
 	case i.kickAbsent() && len(i.policies) > 0:
 		notes = append(notes, "KICK is not installed in namespace "+i.KickNamespace+": if it is in another namespace, add --kick-namespace")
@@ -109,6 +117,13 @@ func (i *inventory) allNotes() []string {
 }
 
 func (i *inventory) kickAbsent() bool { return i.kick == nil && !i.kickForbidden }
+
+func (i *inventory) kickDown() bool {
+	if i.kickForbidden {
+		return i.query.kickDown
+	}
+	return i.kick != nil && !i.kick.Ready()
+}
 
 // followedReferences returns the references of an owner whose changes count for KICK.
 func (i *inventory) followedReferences(o *owner) []sourceref.Reference {

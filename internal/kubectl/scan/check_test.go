@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -126,7 +127,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 	}{
 		"no KICK":                       {nil, "nothing: KICK does not manage it", "kubectl rollout restart deployment/web -n shop"},
 		"KICK":                          {[]edit{managed}, "KICK", "kubectl kick wait secret/db -n shop"},
-		"a stopped KICK":                {[]edit{managed, stopped}, "nothing: KICK is not running", "kubectl kick doctor"},
+		"a stopped KICK":                {[]edit{managed, stopped}, "nothing: KICK is not running", "kubectl kick doctor -n shop"},
 		"a dry run":                     {[]edit{managed, func(f *fixture) { f.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "kubectl rollout restart deployment/web -n shop"},
 		"a pause":                       {[]edit{managed, func(f *fixture) { f.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
 		"an ignored source":             {[]edit{managed, ignored}, "nothing: the Secret has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
@@ -135,7 +136,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"a stalled request":             {[]edit{managed, stalled}, "nothing: KICK's restart is stalled (CanaryFailed)", "kubectl kick explain deployment/web -n shop"},
 		"a key that only the Pod reads": {[]edit{managed, movedKey}, "nothing: KICK only tracks the keys that the current Pod template reads", "finish the rollout of deployment/web"},
 		"a manual restart while KICK is stopped": {
-			[]edit{managed, manuallyRequested, stopped}, "nothing: KICK is not running", "kubectl kick doctor",
+			[]edit{managed, manuallyRequested, stopped}, "nothing: KICK is not running", "kubectl kick doctor -n shop",
 		},
 		"a manual restart, and an ignored source": {
 			[]edit{managed, manuallyRequested, ignored}, "KICK (Pending)", "kubectl kick wait secret/db -n shop",
@@ -176,7 +177,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 			"restart cluster/a b through its own controller, or delete its Pods"},
 	} {
 		report := newFixture(tc.edits...).check()
-		if got := report.Sources[0].Consumers[0].Restart.short(); got != tc.summary || report.Next != tc.next {
+		if got := report.Sources[0].Consumers[0].Restart.short(); got != tc.summary || nextOf(report) != tc.next {
 			t.Errorf("%s: got %q and %q", name, got, report.Next)
 		}
 	}
@@ -236,4 +237,12 @@ func TestAnUnmountedVolumeHasItsOwnReason(t *testing.T) {
 func manuallyRequested(f *fixture) {
 	manual := &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(at(900)), RequestedBy: "alice"}
 	f.request = &v1alpha1.KickRequest{Spec: v1alpha1.KickRequestSpec{Manual: manual}}
+}
+
+// nextOf is the key next of JSON.
+func nextOf(report *Report) string { return inJSON(report.Next) }
+
+func inJSON(steps advice.Steps) string {
+	text, _ := steps.MarshalText()
+	return string(text)
 }

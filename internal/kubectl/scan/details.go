@@ -3,6 +3,7 @@ package scan
 import (
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -27,8 +28,8 @@ func (r *Report) WriteDetails(out io.Writer) error {
 		w.Line("No Secret or ConfigMap is in use.")
 	}
 	details := *r
-	if len(r.Sources) > 0 && r.Next == r.explainCommand() { // The user has just run that command.
-		details.Next = ""
+	if len(r.Sources) > 0 && slices.Equal(r.Next, r.explainCommand()) { // The user has just run that command.
+		details.Next = nil
 	}
 	return details.writeEnd(w, r.notChecked("explain"))
 }
@@ -85,6 +86,6 @@ func writeGroups(w *text.Writer, consumers []Consumer) {
 
 func (c *Consumer) isRoutineLike(other Consumer) bool {
 	routine := c.State == UpToDate || c.Restart.Automatic
-	alike := c.State == other.State && c.Restart == other.Restart && min(len(c.Pods), len(other.Pods)) > 0
+	alike := c.State == other.State && reflect.DeepEqual(c.Restart, other.Restart) && min(len(c.Pods), len(other.Pods)) > 0
 	return routine && alike && len(c.Crashing())+len(other.Crashing()) == 0
 }

@@ -144,6 +144,8 @@ func (i *inventory) read(ctx context.Context) error {
 		err = i.readSourcesWithValues(ctx)
 	case i.query.BeforeRevocation:
 		err = i.readLastWrite(ctx)
+	case i.ledgerForbidden:
+		i.queryRecords(ctx)
 	}
 	if err == nil && i.pods == 0 && i.query.In.Selector == nil {
 		return i.CheckNamespace(ctx, i.namespace)

@@ -73,7 +73,7 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 	}{
 		"OnDelete":                       {[]edit{managed, onDelete, ready}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
 		"OnDelete with a missing Pod":    {[]edit{managed, onDelete}, "nothing: its update strategy is OnDelete", "keep the ready Pods"},
-		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: its rolling update partition excludes the old Pods", "lower the partition"},
+		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: its rolling update partition excludes some Pods", "lower the partition"},
 		"a Rollout that no policy lists": {[]edit{managed, asArgoRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
 		"a managed Rollout":              {[]edit{managed, asArgoRollout, followsRollouts}, "KICK", "kubectl kick wait secret/db"},
 		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "delete the Pods of deployment/web"},
@@ -82,7 +82,7 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 	} {
 		report := newFixture(tc.edits...).check()
 		consumer := report.Sources[0].Consumers[0]
-		if consumer.State != Old || consumer.Restart.short() != tc.summary || !strings.HasPrefix(report.Next, tc.next) {
+		if consumer.State != Old || consumer.Restart.short() != tc.summary || !strings.HasPrefix(nextOf(report), tc.next) {
 			t.Errorf("%s: %s, restarted by %q, next %q", name, consumer.State, consumer.Restart.short(), report.Next)
 		}
 	}

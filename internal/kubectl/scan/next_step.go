@@ -1,60 +1,85 @@
 package scan
 
 import (
-	"cmp"
 	"slices"
+
+	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // nextStep prefers a step that the user has to take to waiting for KICK.
-func (r *Report) nextStep() (step string) {
+func (r *Report) nextStep() advice.Steps {
 	if len(r.OldValue) > 0 {
-		return "before you replace the old value, run this scan with --state FILE, and afterwards kubectl kick wait with the same file"
+		return advice.Say("before you replace the old value, run this scan with --state FILE, " +
+			"and afterwards kubectl kick wait with the same file")
 	}
-	step = r.UserStep()
+	if step := r.UserStep(); step != nil {
+		return step
+	}
 	for _, source := range r.Sources {
 		if slices.ContainsFunc(source.Consumers, func(c Consumer) bool { return c.Restart.Automatic }) {
-			step = cmp.Or(step, "kubectl kick wait "+source.Entry()+" -n "+source.Namespace)
+			return advice.Wait.On(advice.In(source.Namespace, source.Entry()), "")
 		}
 	}
 	switch {
-	case step != "":
-		return step
 	case len(r.ForbiddenReads) > 0:
-		return "run this command again as a user who has the missing permissions"
+		return advice.Say("run this command again as a user who has the missing permissions")
 	case len(r.Warnings) > 0:
-		return "fix the annotations that the warnings name"
+		return advice.Say("fix the annotations that the warnings name")
 	case len(r.NotUnpacked) > 0:
-		return "check what was too large to unpack, and name it with --unrelated if it does not have the old value"
+		return advice.Say("check what was too large to unpack, and name it with --unrelated if it does not have the old value")
 	case !r.Verified():
 		return r.explainCommand()
 	case !r.In.All():
-		return "check all namespaces with kubectl kick scan -A, if you may list their Pods"
+		return advice.Scan.On(advice.Target{Namespaces: "-A"}, "if you may list the Pods of all namespaces")
 	default:
-		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME --expect KEY=FILE"
+		return advice.Say("after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME --expect KEY=FILE")
 	}
 }
 
-// UserStep says what keeps stale Pods from being replaced, beginning with a freeze. It is empty if the user only has to wait.
-func (r *Report) UserStep() (step string) {
-	var inspection string
+// UserStep says what keeps stale Pods from being replaced, beginning with a freeze. It is nil if the user only has to wait.
+func (r *Report) UserStep() advice.Steps {
+	var frozen []Restart
+	var remedy, inspection advice.Steps
 	for _, source := range r.Sources {
 		for _, consumer := range source.Consumers {
-			switch restart := consumer.Restart; {
-			case restart.suspended:
-				return restart.Freeze + ", so set spec.suspend: false when restarts may continue; " + restart.EmergencyAdvice
-			case restart.Freeze != "":
-				return "wait, because " + restart.Freeze + "; " + restart.EmergencyAdvice
+			restart := consumer.Restart
+			troubled := len(consumer.Crashing()) > 0 && restart.duringRollout
+			switch {
+			case restart.EmergencyAdvice != nil:
+				frozen = append(frozen, restart)
 			case !restart.Automatic:
-				step = cmp.Or(step, restart.Remedy)
-			case restart.mayNeedUser, len(consumer.Crashing()) > 0 && restart.duringRollout:
-				inspection = cmp.Or(inspection, "kubectl kick explain "+consumer.Owner+" -n "+source.Namespace)
+				remedy = firstOf(remedy, restart.Remedy)
+			case restart.mayNeedUser, troubled:
+				inspection = firstOf(inspection, advice.Explain.On(advice.In(source.Namespace, consumer.Owner), ""))
 			}
 		}
 	}
-	return cmp.Or(step, inspection)
+	if frozen == nil {
+		return firstOf(remedy, inspection)
+	}
+	steps := advice.Say("wait, because " + frozen[0].Freeze)
+	if frozen[0].suspended {
+		steps = append(advice.Say(frozen[0].Freeze), requeststatus.PolicySuspended.Row().Advice(advice.Target{})...)
+	}
+	for _, other := range frozen[1:] { // The command restarts them too, so their warnings count.
+		for _, step := range other.EmergencyAdvice {
+			if step.Command() == "" && !slices.Contains(steps, step) && !slices.Contains(frozen[0].EmergencyAdvice, step) {
+				steps = append(steps, step)
+			}
+		}
+	}
+	return append(steps, frozen[0].EmergencyAdvice...)
+}
+
+func firstOf(steps, otherwise advice.Steps) advice.Steps {
+	if steps == nil {
+		return otherwise
+	}
+	return steps
 }
 
 // explainCommand shows the details of the first source.
-func (r *Report) explainCommand() string {
-	return "kubectl kick explain " + r.Sources[0].Entry() + " -n " + r.Sources[0].Namespace
+func (r *Report) explainCommand() advice.Steps {
+	return advice.Explain.On(advice.In(r.Sources[0].Namespace, r.Sources[0].Entry()), "")
 }

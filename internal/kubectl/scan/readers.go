@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/kick-dev/kick/internal/core/advice"
 )
 
 // noteReader notes an owner that reads the old value, if replacing that value is not going to replace its Pods.
@@ -23,20 +25,19 @@ func (c *checker) afterNextChange(u *sourceUse) Restart {
 	if o.workload == nil {
 		return o.otherRestart()
 	}
-	target := fmt.Sprintf("%s -n %s", o, o.namespace)
 	switch outside := c.outsidePolicies(u); {
 	case outside.Summary != "":
 		return outside
-	case c.kick != nil && !c.kick.Ready():
-		return Restart{Summary: "KICK is not running", Remedy: runDoctor}
+	case c.kickDown():
+		return Restart{Summary: "KICK is not running", Remedy: o.run(advice.Doctor)}
 	case o.effective.Suspended():
-		return Restart{Summary: "its policy is suspended", Remedy: "kubectl kick explain " + target}
+		return Restart{Summary: "its policy is suspended", Remedy: o.run(advice.Explain)}
 	case o.effective.DryRun():
 		return Restart{Summary: "its policy is in dry-run mode", Remedy: o.directRestart(c.now)}
 	case o.workload.RolloutState().Paused:
-		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
+		return Restart{Summary: "it is paused", Remedy: o.run(advice.Resume)}
 	case o.workload.RolloutState().Partitioned:
-		return Restart{Summary: "its rolling update partition excludes some Pods", Remedy: "lower the partition of " + o.String()}
+		return o.partitioned()
 	default:
 		return Restart{}
 	}

@@ -25,7 +25,7 @@ func TestAMessageSaysThatTheUsersOwnRolloutIsInProgress(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			consumer := newFixture(tc.edits...).check().Sources[0].Consumers[0]
 			message := consumer.Message()
-			if strings.Contains(message, "its rollout is in progress") != tc.inProgress || !strings.Contains(message, consumer.Restart.Remedy) {
+			if strings.Contains(message, "its rollout is in progress") != tc.inProgress || !strings.Contains(message, inJSON(consumer.Restart.Remedy)) {
 				t.Errorf("it says: %s", message)
 			}
 		})
@@ -47,7 +47,7 @@ func TestTheRemedyWorksAndBringsNoOldValueBack(t *testing.T) {
 		"kubectl restarts no paused Deployment": {[]edit{paused}, "kubectl rollout resume deployment/web -n shop && " + restart},
 		"KICK restarts nothing in a dry run":    {[]edit{managed, ignored, dryRun}, restart},
 	} {
-		if got := newFixture(tc.edits...).check().Sources[0].Consumers[0].Restart.Remedy; got != tc.want {
+		if got := inJSON(newFixture(tc.edits...).check().Sources[0].Consumers[0].Restart.Remedy); got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/revocation"
@@ -53,6 +54,8 @@ type Query struct {
 	Awaited Versions
 	// ReadDeadline is when RunAfterRead stops waiting at the latest, zero for its usual time.
 	ReadDeadline time.Time
+	// kickDown is true if KICK is known not to run. A user may know that without the permission to read KICK's Deployment.
+	kickDown bool
 }
 
 // State says whether a Pod has the current value of a source.
@@ -86,8 +89,8 @@ type Report struct {
 	ForbiddenReads []string `json:"notSeen,omitempty"`
 	Warnings       []string `json:"warnings,omitempty"`
 	// Notes say what else limits the result.
-	Notes []string `json:"notes,omitempty"`
-	Next  string   `json:"next"`
+	Notes []string     `json:"notes,omitempty"`
+	Next  advice.Steps `json:"next"`
 	// source is the only source that was checked, if the query names one. withoutKick is true if the cluster has no sign of KICK.
 	source      sourceref.Source
 	withoutKick bool
@@ -99,7 +102,7 @@ type Report struct {
 	unhealthy []revocation.Unhealthy
 	// listedPods are the Pods of a search, and replacements the results of HowToReplace.
 	listedPods   []revocation.ListedPod
-	replacements map[types.NamespacedName]string
+	replacements map[types.NamespacedName]advice.Steps
 	// startedAt and endedBy enclose the reads.
 	startedAt, endedBy time.Time
 	// UnusedCopiesUnseen is true if the user may not list the copies of the source, and KICK has reported only those that are in use.
@@ -195,7 +198,7 @@ func checkNamespaces(ctx context.Context, cluster *connection.Cluster, query Que
 	merged := &Report{Now: cluster.Now().UTC(), In: query.In, Namespaces: namespaces, Sources: []Source{}}
 	merged.source = query.Source
 	merged.withoutKick = true
-	merged.replacements = map[types.NamespacedName]string{}
+	merged.replacements = map[types.NamespacedName]advice.Steps{}
 	merged.searched = query.OldValue != nil
 	for n, part := range parts {
 		switch {

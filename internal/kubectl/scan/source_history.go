@@ -30,6 +30,8 @@ type sourceHistory struct {
 	written time.Time
 	// valuesRead is true if Facts has the values. byValue is the result of Query.checksByValue.
 	valuesRead, byValue bool
+	// existed is true if KICK is known to have read the source.
+	existed bool
 }
 
 func (i *inventory) metadata(key source.Key) *metav1.PartialObjectMetadata {
@@ -48,6 +50,8 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	if h.record == nil && i.ledger != nil {
 		h.record = i.ledger.Get(key)
 	}
+	byRequest := i.ledgerForbidden && !requested.IsZero() && !i.query.BeforeRevocation && !i.query.readsValues()
+	h.existed = h.record != nil || byRequest
 	forbidden := i.sources[key.Kind] == nil
 	h.Missing = h.metadata == nil && !forbidden
 	known := review.SourceFacts{

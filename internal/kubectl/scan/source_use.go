@@ -53,7 +53,7 @@ func (u *sourceUse) podCheck(pod *freshness.Pod, stale bool) review.PodCheck {
 	check := review.PodCheck{
 		Use: review.PodUse{
 			Pod: pod, StaticRefs: u.owner.staticRefs[pod.Name], Stale: stale, Trusted: u.trusted,
-			Strict: u.named || h.byValue, Missing: h.Missing, Recorded: h.record != nil, ImmutableRecreated: h.immutableRecreated,
+			Strict: u.named || h.byValue, Missing: h.Missing, Recorded: h.existed, ImmutableRecreated: h.immutableRecreated,
 			UnknownReason: h.last.UnknownReason, AssumedReason: h.last.AssumedReason,
 		},
 		Source: u.reference.Source, Template: sourceref.Find(u.owner.references, u.reference.Source), OfWorkload: u.changeResult,

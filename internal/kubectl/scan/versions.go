@@ -34,6 +34,7 @@ func (s *Source) Key() source.Key {
 
 // RunAfterRead scans until KICK has read the writes that were made before the first scan.
 func RunAfterRead(ctx context.Context, s *session.Session, query Query) (*Report, error) {
+	query.kickDown = s.HealthAtStart.NotRunning != ""
 	deadline := timeutil.Earliest(s.Now().Add(ReadTimeout), query.ReadDeadline)
 	query.Awaited = nil
 	for {

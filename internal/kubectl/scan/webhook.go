@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
@@ -92,8 +93,8 @@ func (i *inventory) queryWebhook(ctx context.Context) (complete bool) {
 	return len(i.webhookStates) > 0 && !denied && !slices.ContainsFunc(slices.Collect(maps.Values(i.owners)), unreported)
 }
 
-// queryRecords asks for KICK's record of each source whose values were read and whose Pods count. A record only makes the time of the last
-// change more exact, so after an error the timestamps stand in.
+// queryRecords asks for KICK's record of each source whose Pods count. A record only makes the time of the last change
+// more exact, so after an error the timestamps stand in. A scan without values asks only if a Pod looks stale.
 func (i *inventory) queryRecords(ctx context.Context) {
 	i.webhookStates = map[source.Key]facts.SourceReadState{}
 	used := i.usedSources()
@@ -109,8 +110,13 @@ func (i *inventory) queryRecords(ctx context.Context) {
 			if _, asked := i.webhookStates[key]; asked || !counts || i.metadata(key) == nil || i.unrelated(key) {
 				continue
 			}
+			if !i.query.readsValues() && !freshness.ReadBefore(key.Source, source.LastWrite(i.metadata(key)), o.pods) {
+				continue
+			}
 			switch readState, err := inspect.QueryReadState(ctx, i.Client, w, key.Source); {
 			case errors.Is(err, inspect.ErrNoResponse): // Each further question would wait for its timeout.
+				return
+			case apierrors.IsForbidden(err) && i.namespace != metav1.NamespaceAll:
 				return
 			case readState != nil && readState.ReadVersion != "":
 				i.webhookStates[key] = *readState

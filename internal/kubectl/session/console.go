@@ -15,6 +15,9 @@ type Console struct{ genericiooptions.IOStreams }
 // PrintLine writes a line to standard output.
 func (c Console) PrintLine(format string, args ...any) { text.NewWriter(c.Out).Line(format, args...) }
 
+// PrintParts writes each part of a message on a line of its own.
+func (c Console) PrintParts(message string) { text.NewWriter(c.Out).Hanging("", message) }
+
 // PrintErrLine writes a line to standard error.
 func (c Console) PrintErrLine(format string, args ...any) {
 	text.NewWriter(c.ErrOut).Line(format, args...)

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
@@ -16,16 +17,24 @@ func (w *Writer) Parts(label, message string) { w.parts(label, len(label), messa
 // Hanging is like Parts for an item of a list: it indents the later parts further than the first.
 func (w *Writer) Hanging(marker, message string) { w.parts(marker, len(marker)+2, message) }
 
-// parts moves the command that ends a long part to the next line. It breaks nothing else, so that a search finds each phrase.
 func (w *Writer) parts(prefix string, indent int, message string) {
 	for _, part := range textutil.Parts(message) {
-		if prose, command, found := strings.Cut(part, ": kubectl "); found && len(prefix)+len(part) > Width {
-			w.Line("%s%s:", prefix, prose)
-			w.Line("%s  kubectl %s", strings.Repeat(" ", indent), command)
-		} else {
-			w.Line("%s%s", prefix, part)
-		}
+		w.Line("%s%s", prefix, part)
 		prefix = strings.Repeat(" ", indent)
+	}
+}
+
+// Steps is like Parts. It moves the command of a long step to the next line, and breaks nothing else, so that a search finds each phrase.
+func (w *Writer) Steps(label string, steps advice.Steps) {
+	indent := strings.Repeat(" ", len(label))
+	for _, step := range steps {
+		if line := (advice.Steps{step}).String(); len(label+line) <= Width || step.Command() == "" || step.Lead() == "" {
+			w.Parts(label, line)
+		} else {
+			w.Parts(label, step.Lead())
+			w.Line("%s  %s", indent, step.Command())
+		}
+		label = indent
 	}
 }
 

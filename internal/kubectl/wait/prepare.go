@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
@@ -40,7 +41,7 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	}
 	obstacles := r.Obstacles()
 	w.announce(continues)
-	r.search.Next = ""
+	r.search.Next = nil
 	switch {
 	case len(obstacles) == 0:
 		r.search.Next = r.stepAfterScan(options.StateFile)
@@ -77,7 +78,9 @@ func (w *sourceWait) announce(continues bool) {
 }
 
 // stepAfterScan says how a rotation goes on.
-func (r *round) stepAfterScan(stateFile string) (step string) {
+func (r *round) stepAfterScan(stateFile string) advice.Steps {
+	var first advice.Steps
+	var step string
 	if r.Findings.Has(revocation.OldValueFound) {
 		step = "store the new value wherever the old one is, "
 		if slices.ContainsFunc(r.search.OldValue, isUnused) {
@@ -87,10 +90,10 @@ func (r *round) stepAfterScan(stateFile string) (step string) {
 			step += "replace the Pods that KICK will not restart, "
 		}
 		step += "and "
-	} else if first := r.search.UserStep(); first != "" {
-		step = first + "; then "
+	} else if first = r.search.UserStep(); first != nil {
+		step = "then "
 	}
-	return step + "run kubectl kick wait with --state " + stateFile
+	return append(first, advice.Say(step+"run kubectl kick wait with --state "+stateFile)...)
 }
 
 // checkAfterRead gives KICK some time to read the last writes, so that a new label causes no doubt.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/revocation"
@@ -61,7 +62,8 @@ func deliveredResult(input explain.Input, reviewed review.Review, readStates []f
 		otherKeysChanged := readState.LastChange.After(readState.ChangedAt)
 		if !result.unverified && otherKeysChanged && reviewed.StaleForOtherKeys(readState.Source, readState.LastChange) {
 			result.unverified = true
-			result.line = review.OtherKeysMessage + ": check it with kubectl kick wait " + readState.Source.DisplayName()
+			result.line = textutil.JoinParts(review.OtherKeysMessage,
+				advice.Wait.On(advice.In(input.Namespace, readState.Source.DisplayName()), "to check it").String())
 		}
 	}
 	return result
@@ -122,7 +124,7 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 func (r checkResult) unverifiedMessage() string {
 	switch {
 	case r.belowPartition:
-		return "the Pods below the partition are not restarted until you lower it, and kubectl kick scan names them; " + r.line
+		return "the Pods below the partition are not restarted until you lower it; " + r.line
 	case r.unverified:
 		return r.line
 	case len(r.typos) > 0:
