@@ -73,7 +73,7 @@ func TestEachPlaceGetsItsRowAndStalledComesFromTheCode(t *testing.T) {
 	}
 	for _, want := range []string{
 		"### WaitingForGate\n\n| Reason | Meaning | Stalled | What to do |\n|---|---|---|---|\n" +
-			"| `NeverOpens` | Closed for good. | **yes** | Change the windows. To bypass them, override. |\n| `QuietPeriod` | Quiet. | no | Wait. |\n\n",
+			"| `NeverOpens` | Closed for good. | **yes** | Change the windows, or override. |\n| `QuietPeriod` | Quiet. | no | Wait. |\n\n",
 		"| Reason | Meaning | What to do |\n|---|---|---|\n| `NeverOpens` | Closed. | Fix a\\|b. |\n\n### SelectorsMatch",
 	} {
 		if !strings.Contains(text, want) {

@@ -95,6 +95,8 @@ func adviceOf(row requeststatus.Row) string {
 		sentences = append(sentences, markdown.Capitalize(row.Step)+".")
 	}
 	switch command := row.Action.On(advice.Target{}, "")[0].Command(); {
+	case row.Action == advice.Override && strings.HasPrefix(row.Purpose, "to "): // The page says what an override is for.
+		return markdown.Capitalize(row.Step) + ", or override."
 	case row.Action == advice.Override:
 		sentences = append(sentences, markdown.Capitalize(row.Purpose)+", override.")
 	case command != "":

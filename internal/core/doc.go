@@ -31,7 +31,8 @@
 //
 // What becomes of a request:
 //
-//	requeststatus      In which stage has the last decision left the request, and what does its restart cover?
+//	requeststatus      In which stage has the last decision left the request, how does that end, and what does its restart cover?
+//	advice             Which command does KICK print, and who may run it?
 //	assess             Which situation is the workload in? It checks the Pods once, for the manager and the plugin alike.
 //	request            Which step follows from the situation?
 //	trial              What has a canary shown with a change?

@@ -41,8 +41,8 @@ var _ = Describe("After ten minutes at a closed window", func() {
 			{"edith", startPlugin(ctx, append([]string{"wait", "secret/db", expecting(newPassword), searchingFor(oldPassword), state}, editor...)...)},
 			{"ci", startPlugin(ctx, append([]string{"wait", "secret/db", "--strict", "-n", namespace}, bindUserRole(ctx, namespace, "ci", "kick-restart")...)...)},
 		}
-		pass := func(minutes time.Duration, meanwhile func()) {
-			for end := time.Now().Add(minutes * time.Minute); time.Now().Before(end) && ctx.Err() == nil; nextSecond() {
+		pass := func(minutes int, meanwhile func()) {
+			for end := time.Now().Add(time.Duration(minutes) * time.Minute); time.Now().Before(end) && ctx.Err() == nil; nextSecond() {
 				meanwhile()
 			}
 		}

@@ -4,6 +4,7 @@ package integration
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -51,7 +52,7 @@ func rotatedAtClosedWindow(ctx context.Context, others ...client.Object) (source
 		w.SetNamespace(namespace)
 		create(ctx, w)
 	}
-	workloads := append(others, late)
+	workloads := slices.Concat(others, []client.Object{late})
 	waitForRollouts(ctx, workloads...)
 	for _, w := range workloads {
 		create(ctx, policyForLabel(namespace, w.GetName()))

@@ -18,7 +18,8 @@ func checkHelmRelease(input Input) *Block {
 	if block == nil {
 		return nil
 	}
-	result := &Block{Wait: block.Wait, Message: block.Message, RecheckAt: block.RecheckAt, Reported: block == input.HelmRelease.ReportedBlock}
+	result := &Block{Wait: block.Wait, Message: block.Message, RecheckAt: block.RecheckAt}
+	result.Reported = block == input.HelmRelease.ReportedBlock
 	if block.MayAwaitRestart {
 		result.Steps = block.Row().Advice(input.Target)
 	}

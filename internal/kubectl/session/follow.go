@@ -27,8 +27,10 @@ type Follower interface {
 // or broken is tried again, after some seconds. So the caller has to poll too.
 func (s *Session) Follow(ctx context.Context, empty client.ObjectList, follower Follower, filter client.ListOptions) {
 	source := &cache.ListWatch{
-		ListFunc: func(metav1.ListOptions) (runtime.Object, error) { return s.currentVersion(ctx, empty, filter) },
-		WatchFunc: func(from metav1.ListOptions) (watch.Interface, error) {
+		ListWithContextFunc: func(ctx context.Context, _ metav1.ListOptions) (runtime.Object, error) {
+			return s.currentVersion(ctx, empty, filter)
+		},
+		WatchFuncWithContext: func(ctx context.Context, from metav1.ListOptions) (watch.Interface, error) {
 			options := filter
 			options.Raw = &from
 			events, err := s.Client.Watch(ctx, empty, &options)
