@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -140,7 +141,7 @@ func (a *adviceCheck) follow(ctx SpecContext, printed []printedCommand) {
 	done := map[string]bool{}
 	for _, command := range printed {
 		key := command.line + " as " + command.reader.name
-		if changesShop.MatchString(command.line) {
+		if changesShop.MatchString(command.line) || strings.HasSuffix(command.line, "--help") {
 			key = command.line
 		}
 		if done[key] {
@@ -201,6 +202,12 @@ func (a *adviceCheck) tookEffect(ctx SpecContext, line string) bool {
 var _ = DescribeTable("The advice works as printed, for each user", startsFirst, func(ctx SpecContext, troubles []trouble) {
 	a := &adviceCheck{troubles: troubles, shop: openShop(ctx, troubles...)}
 	bindReaders(ctx, a.shop.namespace)
+	for _, r := range readers {
+		if warning := troubles[0].warning; warning != "" {
+			Eventually(func() string { return r.types(ctx, "kubectl kick status -n "+a.shop.namespace).stderr }).
+				WithContext(ctx).WithPolling(time.Second).Should(ContainSubstring(warning))
+		}
+	}
 	answers := a.ask(ctx)
 	var printed []printedCommand
 	for i, r := range readers {

@@ -33,6 +33,8 @@ type trouble struct {
 	reason string
 	// hidden is what advice to override has to name, if an earlier trouble hides this one.
 	hidden string
+	// warning is what the plugin says once each user can see the trouble, empty for at once.
+	warning string
 	// withoutChange leaves the key of db that web reads alone.
 	withoutChange bool
 }
@@ -153,7 +155,7 @@ var (
 		},
 	}
 
-	switchedOff = trouble{beforeChange: func(ctx SpecContext, _ *shop) {
+	switchedOff = trouble{warning: "KICK is not running", beforeChange: func(ctx SpecContext, _ *shop) {
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 		scaleKick(ctx, 0)
 	}}

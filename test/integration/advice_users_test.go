@@ -111,7 +111,7 @@ func commandsIn(output string, r reader) (found []printedCommand) {
 	return found
 }
 
-var namedRoles = regexp.MustCompile(`with the roles? ([a-z-]+)(?: (or|and) ([a-z-]+))?`)
+var namedRoles = regexp.MustCompile(`with the role ([a-z-]+)(?: (or|and) (?:the permission to )?([a-z-]+))?`)
 
 // isForReader reports whether the reader has the roles that the sentence names, if it names any.
 func (c printedCommand) isForReader() bool {

@@ -15,7 +15,7 @@ import (
 func (b *Block) Advice(input Input) (steps advice.Steps, routine bool) {
 	shown := b
 	for _, later := range b.Later {
-		if shown.Row().EndsWithTime && !later.Row().EndsWithTime && later.Wait != requeststatus.AwaitingCanary {
+		if shown.Row().EndsWithTime && !later.Row().EndsWithTime && !later.EndsSoon() && later.Wait != requeststatus.AwaitingCanary {
 			shown = later
 		}
 	}
@@ -49,7 +49,8 @@ func (b *Block) byPolicy() bool {
 
 // UnseenInput is for a caller that advises an override without running the checks. It may have seen some canaries fail.
 func UnseenInput(effective policy.Effective, target advice.Target, failing []string) Input {
-	return Input{Policy: effective, Target: target, Stale: true, Canaries: canary.Assignment{Incomplete: true, SeenFailing: failing}}
+	canaries := canary.Assignment{Incomplete: true, SeenFailing: failing}
+	return Input{Policy: effective, Target: target, Stale: true, Canaries: canaries, ChecksUnseen: true}
 }
 
 // FreezeAdvice names the command that bypasses a freeze, and the other blocks that it would bypass, as far as the caller knows them.
@@ -65,6 +66,9 @@ func (i Input) FreezeAdvice(freeze *policy.Freeze, others []*Block) advice.Steps
 func (i Input) overrideAdvice(action advice.Action, purpose string, others []*Block) advice.Steps {
 	if slices.ContainsFunc(i.Policy.Policies, func(p policy.Policy) bool { return p.NeedsClusterOverride }) {
 		action.Roles = advice.ClusterOverrider
+	}
+	if action.Flags == advice.OverrideSuspend.Flags {
+		action.Roles += " and the permission to edit the policy"
 	}
 	return append(advice.Say(i.OverridePrice(others)...), action.On(i.Target, purpose)...)
 }
@@ -89,6 +93,9 @@ func (i Input) OverridePrice(blocks []*Block) (price []string) {
 		if failing := i.Canaries.SeenFailing; len(failing) > 0 {
 			canaries = []string{bypasses + "the canary " + textutil.JoinShort(failing) + ", which is failing with this change"}
 		}
+	}
+	if i.ChecksUnseen {
+		price = append(price, bypasses+"other checks too, such as PodDisruptionBudgets, and --dry-run shows which")
 	}
 	return append(canaries, price...)
 }

@@ -22,7 +22,7 @@ func told(input gate.Input) string {
 }
 
 func TestAdviceToOverrideNamesWhatElseItBypasses(t *testing.T) {
-	const emergency = "in an emergency, such as a leaked credential, run with the roles kick-override and edit: " +
+	const emergency = "in an emergency, such as a leaked credential, run with the role kick-override and the permission to edit the policy: " +
 		"kubectl kick restart deployment/api -n shop --override --override-suspend"
 	const budget = "an override bypasses DisruptionBudget: no disruptions"
 	for name, tc := range map[string]struct {
@@ -40,6 +40,10 @@ func TestAdviceToOverrideNamesWhatElseItBypasses(t *testing.T) {
 			i.Canaries = canary.Assignment{Incomplete: true, SeenFailing: []string{"deployment/web"}}
 		}, []string{
 			"an override bypasses the canary deployment/web, which is failing with this change", budget, emergency,
+		}},
+		"the budget was not read": {func(i *gate.Input) { *i = gate.UnseenInput(i.Policy, i.Target, nil) }, []string{
+			"an override bypasses the canary, even if it has failed",
+			"an override bypasses other checks too, such as PodDisruptionBudgets, and --dry-run shows which", emergency,
 		}},
 		"KICK ignores overrides": {func(i *gate.Input) { i.OverrideUnchecked = true }, nil},
 	} {

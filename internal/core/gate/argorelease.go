@@ -30,6 +30,7 @@ func checkArgoRelease(input Input) *Block {
 		block.Steps = advice.Delete.On(advice.In(input.Namespace, "pod/"+release.StuckOn), "to replace that Pod")
 	case release.Standby:
 		outlook = "the Pods of earlier releases keep the old value until Argo Rollouts scales them down"
+		block.Steps = append(advice.Say("wait"), advice.Restart.On(input.Target, block.Row().Purpose)...)
 	default:
 		outlook = "the stable Pods keep the old value until a promotion replaces them"
 	}

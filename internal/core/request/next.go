@@ -71,6 +71,8 @@ type Step struct {
 	ImmutableWarning string
 	// Trials are the workload's results as a canary. They are to be stored after Status, and before Stamp is written.
 	Trials canary.Trials
+	// routine is true if the message lacks the Advice.
+	routine bool
 	// tries are the changes for which Stamp makes the workload a canary.
 	tries freshness.Changes
 }
@@ -254,7 +256,8 @@ func (d decision) interrupt() Step {
 	case reason == v1alpha1.ReasonRollingOut:
 		state = unready
 	}
-	step := d.advise(followed.Status.Phase, reason, textutil.JoinParts(state, next+" has to wait: "+attempt.Cause), attempt.Advice)
+	cause := textutil.JoinParts(state, next+" has to wait: "+attempt.Cause)
+	step := d.adviseUnless(attempt.routine, followed.Status.Phase, reason, cause, attempt.Advice)
 	step.Block = attempt.Block
 	step.RecheckAt = timeutil.Earliest(step.RecheckAt, attempt.RecheckAt)
 	return step

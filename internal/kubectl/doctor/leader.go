@@ -21,7 +21,7 @@ func checkLeader(ctx context.Context, c *checker) {
 		c.ok(singleReplica)
 		return
 	}
-	fix := fmt.Sprintf("check KICK's logs: kubectl -n %s logs -l %s", c.Namespace, c.podSelector())
+	fix := fmt.Sprintf("as an administrator, check KICK's logs: kubectl -n %s logs -l %s", c.Namespace, c.podSelector())
 	leader, err := health.ReadLeader(ctx, c.Client, c.Namespace)
 	if c.reportError(err, "the leader election Lease") {
 		return

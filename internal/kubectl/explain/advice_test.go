@@ -19,7 +19,7 @@ func TestOnlyAReasonThatEndsWithTimeGetsTheAdviceToWait(t *testing.T) {
 		for _, action := range []Action{ActionWait, ActionFollow} {
 			toDo := answerOf(Input{}, Report{Decision: Decision{Action: action, Reason: match[1]}}).ToDo.String()
 			if toDo == "" || strings.HasPrefix(toDo, "wait") != requeststatus.RowOf(match[1]).EndsWithTime {
-				t.Errorf("%s, %s: %q", match[1], action, toDo)
+				t.Errorf("%s, %s: %q; check its row in internal/core/requeststatus/reasons.go", match[1], action, toDo)
 			}
 		}
 	}
