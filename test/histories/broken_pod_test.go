@@ -15,8 +15,15 @@ import (
 
 // withOneBrokenPod restarts a canary, and the last of its new Pods to start has the defect. The scenario's workload is the follower.
 func withOneBrokenPod(t *testing.T, kind v1alpha1.WorkloadKind, flaw defect) (*scenario, *workload) {
+	s, canary := withSoakingCanary(t, kind, workloadSpec{})
+	s.rotate("2" + string(inOnePod+flaw))
+	return s, canary
+}
+
+// withSoakingCanary adds a labelled canary with several Pods and a soak time of 15s.
+func withSoakingCanary(t *testing.T, kind v1alpha1.WorkloadKind, spec workloadSpec) (*scenario, *workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	spec := workloadSpec{replicas: 4}
+	spec.replicas = 4
 	if kind == v1alpha1.DaemonSet {
 		spec.replicas = 2
 	}
@@ -28,7 +35,6 @@ func withOneBrokenPod(t *testing.T, kind v1alpha1.WorkloadKind, flaw defect) (*s
 	s.setCanarySoak(15 * time.Second)
 	s.startLeader()
 	s.c.advance(time.Minute)
-	s.rotate("2" + string(inOnePod+flaw))
 	return s, canary
 }
 

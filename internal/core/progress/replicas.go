@@ -45,7 +45,8 @@ func (r *Readiness) listReplicas() {
 	var lostNodes int32
 	for _, pod := range pods {
 		cameDuringSoak := !restart.SoakingSince.IsZero() && pod.CreatedAt.After(restart.SoakingSince)
-		hasSign := hasOrdinal(pod) || pod.WaitsForNode || cameDuringSoak || restart.Succeeded
+		addedDuringSoak := cameDuringSoak && !pod.HidesCrashes // Otherwise the newest Pod may replace one that a crash has ended.
+		hasSign := hasOrdinal(pod) || pod.WaitsForNode || addedDuringSoak || restart.Succeeded
 		scaledUp := isSurplus() && hasSign
 		next := replica{Pod: pod, added: scaledUp || r.hasNewNode(pod), lostNode: r.hasLostNode(pod)}
 		if next.lostNode {
