@@ -227,13 +227,15 @@ func (d Decision) podsHaveLastChange(source sourceref.Source) bool {
 }
 
 // soak returns the rest of the soak. Of a workload that was deployed with the change, any Pod but the first may have come by scaling.
+// If a crash ends a Pod, a later Pod may also be its replacement, so all Pods have to stay ready.
 func (d Decision) soak() progress.Soak {
 	a := d.Assessment
 	if !a.RolloutDone {
 		return progress.Soak{}
 	}
 	pods := a.Readiness
-	if !a.Stamp.Written() && !slices.ContainsFunc(d.Facts.Trials, isOpen) {
+	hidesCrashes := slices.ContainsFunc(d.rollout().Pods, func(pod freshness.Pod) bool { return pod.HidesCrashes })
+	if !a.Stamp.Written() && !slices.ContainsFunc(d.Facts.Trials, isOpen) && !hidesCrashes {
 		pods = d.rollout().Readiness(progress.Restart{Before: &v1alpha1.Health{Replicas: 1}, StartedAt: d.Now, Succeeded: true})
 	}
 	return pods.Soak(d.Facts.Policy.CanarySoak())
