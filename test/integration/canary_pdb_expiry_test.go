@@ -160,7 +160,7 @@ var _ = Describe("A PodDisruptionBudget", func() {
 		down := makeOnePodUnready(ctx, ledger)
 		rewrite(ctx, source, "2")
 		Expect(blocked(ctx, v1alpha1.ReasonDisruptionBudget, ledger).Status.Gate.Message).To(
-			Equal("waiting for the PodDisruptionBudget quorum, which allows no disruptions because Pod ledger-0 is not ready"))
+			HavePrefix("waiting for the PodDisruptionBudget quorum, which allows no disruptions because Pod ledger-0 is not ready; fix"))
 		Expect(stampOf(ctx, ledger)).To(BeEmpty())
 		return source, ledger, down
 	}

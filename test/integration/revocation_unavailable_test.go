@@ -63,7 +63,7 @@ var _ = Describe("A wrong password from a Helm upgrade", func() {
 		crashing := HaveField("Status.ContainerStatuses", ContainElement(HaveField("RestartCount", Not(BeZero()))))
 		Eventually(podsOf).WithArguments(ctx, web).Should(ConsistOf(crashing))
 		p.start(ctx, "wait", "secret/db", expecting(mistypedPassword), searchingFor(oldPassword), withState).
-			blockOn(ctx, kubectlName(web)+" has no available Pod", "is crashing; read the logs")
+			blockOn(ctx, kubectlName(web)+" has no available Pod", "is crashing\n  read the logs")
 
 		store(newPassword)
 		if set, ok := web.(*appsv1.StatefulSet); ok { // Its controller does not replace a Pod that is not ready.
