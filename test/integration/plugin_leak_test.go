@@ -121,7 +121,7 @@ var _ = Describe("A credential that leaks", func() {
 		rewrite(ctx, source, "new")
 		rewrite(ctx, otherSource, "2")
 		const command = " --override --override-suspend"
-		Expect(blocked(ctx, v1alpha1.ReasonPolicySuspended, web).Status.Ready().Message).To(HaveSuffix("secret/db -n " + namespace + command))
+		Expect(blocked(ctx, v1alpha1.ReasonPolicySuspended, web).Status.Ready().Message).To(HaveSuffix("deployment/web -n " + namespace + command))
 		pipeline := bindUserRole(ctx, namespace, "ci", "kick-restart")
 		kubectl(ctx, "create", "rolebinding", "ci-override", "-n", namespace, "--clusterrole", "kick-override", "--user", "ci")
 		owner := bindUserRole(ctx, namespace, "olga", "cluster-admin")

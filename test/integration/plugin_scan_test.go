@@ -310,6 +310,10 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		rewrite(ctx, db, "2")
 		var reads atomic.Int32
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if isWatch(r) { // The proxy ends a watch with a panic, which Ginkgo would report.
+				w.WriteHeader(http.StatusForbidden)
+				return
+			}
 			defer GinkgoRecover()
 			if strings.HasSuffix(r.URL.Path, "/secrets/db") && reads.Add(1) == 2 {
 				Expect(errors.Join(k8s.Delete(ctx, db), k8s.Delete(ctx, bare))).To(Succeed())

@@ -168,5 +168,5 @@ func overrideHint(installed *installation.Manager) string {
 		role = "the role " + installed.Deployment.Name + "-override"
 	}
 	return "To bypass maintenance windows and some other checks, add --override, which needs " + role +
-		". To cancel a waiting restart, use --withdraw."
+		". Add --dry-run first to see what it bypasses. To cancel a waiting restart, use --withdraw."
 }
