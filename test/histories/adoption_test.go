@@ -20,7 +20,7 @@ func TestWorkloadAdoptedAfterAChangeIsNotItsCanary(t *testing.T) {
 	s.c.advance(time.Minute)
 	s.rotate("2")
 	s.c.advance(10 * time.Second)
-	s.c.create(workloadKey{v1alpha1.Deployment, "small"}, workloadSpec{replicas: 1}, fastTiming)
+	s.c.create(v1alpha1.Deployment, "small", workloadSpec{replicas: 1}, fastTiming)
 	s.c.advance(time.Hour)
 	s.expectRestarts(1)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
@@ -39,7 +39,7 @@ func TestTrustKeepsAPendingRestart(t *testing.T) {
 	recreate := func(s *scenario) {
 		previous := s.w
 		s.c.orphan(previous)
-		s.w = s.c.create(previous.key, previous.spec, fastTiming)
+		s.w = s.c.create(previous.key.kind, previous.key.name, previous.spec, fastTiming)
 		s.w.adoptPods(previous)
 	}
 	for name, tc := range map[string]struct{ change, then func(*scenario) }{

@@ -35,7 +35,7 @@ func TestAPausedReleaseIsRestartedForTheSourcesOfBothRevisions(t *testing.T) {
 
 func TestScheduledRestartDoesNotHideAStaleArgoRollout(t *testing.T) {
 	s := newArgoScenario(t)
-	s.c.create(workloadKey{v1alpha1.Deployment, "neighbour"}, workloadSpec{}, fastTiming) // KICK reads the Secret for this Deployment.
+	s.c.create(v1alpha1.Deployment, "neighbour", workloadSpec{}, fastTiming) // KICK reads the Secret for this Deployment.
 	s.w.labels = nil
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 		p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": "web"}

@@ -1,44 +1,53 @@
 package histories
 
 import (
-	"context"
 	"fmt"
 	"strconv"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/kick-dev/kick/api/v1alpha1"
-	workloads "github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/argo"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// argoRollout returns the Argo Rollout with its ReplicaSets. In the model, one watch delivers both.
-func (w *workload) argoRollout(meta metav1.ObjectMeta) *workloads.Rollout {
-	r := &workloads.Rollout{}
-	s := w.argo
-	r.ObjectMeta = meta
-	r.ReplicaSets = w.replicaSets()
-	r.Spec = argo.Spec{Replicas: new(w.spec.replicas), Selector: w.selector(), RestartAt: w.spec.id.stamp}
-	r.Spec.Template.PodTemplateSpec = w.template()
-	r.Spec.Strategy.Canary = &argo.Strategy{}
-	if s.current == nil {
-		return r
+// rolloutHashLabel marks the ReplicaSets and Pods of Rollouts.
+const rolloutHashLabel = "rollouts-pod-template-hash"
+
+// rollout is an Argo Rollout with its ReplicaSets, which one watch delivers together. The fields have the names of Argo's API.
+type rollout struct {
+	meta        metav1.ObjectMeta
+	replicaSets []appsv1.ReplicaSet
+
+	replicas  int32
+	selector  *metav1.LabelSelector
+	template  corev1.PodTemplateSpec
+	restartAt string
+
+	observedGeneration, currentPodHash, stableRS, restartedAt string
+	// paused is true if the status has a pause condition.
+	abort, paused bool
+}
+
+func (w *workload) argoRollout(meta metav1.ObjectMeta) client.Object {
+	r := rollout{
+		meta: meta, replicaSets: w.replicaSets(),
+		replicas: w.spec.replicas, selector: w.selector(), template: w.template(), restartAt: w.spec.id.stamp,
 	}
-	r.Status = argo.Status{
-		ObservedGeneration: strconv.FormatInt(w.status.observedGeneration, 10), CurrentPodHash: s.current.name, StableRS: s.stable.name,
-		RestartedAt: s.restartedAt, Abort: s.phase == aborted,
+	if s := w.argo; s.current != nil {
+		r.observedGeneration = strconv.FormatInt(w.status.observedGeneration, 10)
+		r.currentPodHash = s.current.name
+		r.stableRS = s.stable.name
+		r.restartedAt = s.restartedAt
+		r.abort = s.phase == aborted
+		r.paused = s.phase == pausedAtCanary
 	}
-	if s.phase == pausedAtCanary {
-		r.Status.PauseConditions = []struct{}{{}}
-	}
-	return r
+	return w.c.watcher.RolloutObject(r)
 }
 
 // describeReplicaSet sets the fields that only the ReplicaSet of an Argo Rollout needs.
 func (w *workload) describeReplicaSet(set *appsv1.ReplicaSet, r *revision) {
 	set.Namespace = w.key.namespace()
-	set.Labels = map[string]string{argo.HashLabel: r.name}
+	set.Labels = map[string]string{rolloutHashLabel: r.name}
 	set.Spec.Replicas = new(r.replicas)
 	set.Status = appsv1.ReplicaSetStatus{Replicas: r.replicas, ReadyReplicas: r.ready, AvailableReplicas: r.ready}
 }
@@ -58,37 +67,4 @@ func (w *workload) updateReplicaSetStatus() string {
 		}
 	}
 	return summary
-}
-
-// argoRolloutCache serves the Rollouts from the cache of a manager. No Rollout of the model refers to a Deployment.
-type argoRolloutCache struct{ cache store }
-
-func (c argoRolloutCache) Get(_ context.Context, key workloads.Key) (*workloads.Rollout, error) {
-	found, _ := c.cache[address{string(v1alpha1.ArgoRollout), key.Name}].(*workloads.Rollout)
-	return found, nil
-}
-
-func (c argoRolloutCache) List(_ context.Context, in string) (all []*workloads.Rollout, _ error) {
-	for _, object := range c.cache.all(string(v1alpha1.ArgoRollout)) {
-		if in == "" || in == object.GetNamespace() {
-			all = append(all, object.(*workloads.Rollout))
-		}
-	}
-	return all, nil
-}
-
-func (argoRolloutCache) Referencing(context.Context, *workloads.Workload) (*workloads.Rollout, error) {
-	return nil, nil
-}
-
-// slimArgoRollout returns what the cache keeps of a Rollout and its ReplicaSets.
-func slimArgoRollout(stored *workloads.Rollout) *workloads.Rollout {
-	r := stored.DeepCopyObject().(*workloads.Rollout)
-	workloads.SlimArgoRollout(r)
-	sets := make([]*workloads.ReplicaSet, len(stored.ReplicaSets))
-	for i, set := range stored.ReplicaSets {
-		sets[i] = &workloads.ReplicaSet{ReplicaSet: set}
-		workloads.SlimReplicaSet(sets[i])
-	}
-	return r.WithCachedReplicaSets(sets)
 }

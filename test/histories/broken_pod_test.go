@@ -27,7 +27,7 @@ func withSoakingCanary(t *testing.T, kind v1alpha1.WorkloadKind, spec workloadSp
 	if kind == v1alpha1.DaemonSet {
 		spec.replicas = 2
 	}
-	canary := s.c.create(workloadKey{kind, "canary"}, spec, fastTiming)
+	canary := s.c.create(kind, "canary", spec, fastTiming)
 	canary.parallel = true
 	canary.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
 	canary.store()

@@ -9,7 +9,7 @@ import (
 )
 
 // In serves the PodDisruptionBudget of the model, if there is one. The budget selects all Pods and lets one be unavailable.
-func (c *cluster) In(context.Context, string) ([]disruption.Budget, error) {
+func (c *kickCluster) In(context.Context, string) ([]disruption.Budget, error) {
 	if !c.hasPDB {
 		return nil, nil
 	}
@@ -17,7 +17,7 @@ func (c *cluster) In(context.Context, string) ([]disruption.Budget, error) {
 	return []disruption.Budget{{Name: "all", Selector: labels.Everything(), Expected: expected, Healthy: ready, Desired: expected - 1}}, nil
 }
 
-func (c *cluster) countPods() (expected, ready int) {
+func (c *kickCluster) countPods() (expected, ready int) {
 	for _, w := range c.workloads {
 		expected += int(w.spec.replicas)
 		for _, p := range w.live() {

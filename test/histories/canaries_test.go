@@ -15,7 +15,7 @@ func withCanary(t *testing.T) (*scenario, *workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.c.write(cfg, map[string]string{"a": contentMark})
 	s.c.advance(time.Minute)
-	small := s.c.create(workloadKey{v1alpha1.Deployment, "small"}, workloadSpec{replicas: 1, id: templateID{layout: 1}}, fastTiming)
+	small := s.c.create(v1alpha1.Deployment, "small", workloadSpec{replicas: 1, id: templateID{layout: 1}}, fastTiming)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
 	s.startLeader()
 	s.c.advance(time.Minute)
@@ -118,7 +118,7 @@ func TestACanaryThatHasPassedMayBeScaledToZero(t *testing.T) {
 func TestACanaryWithAllItsPodsBelowThePartitionVerifiesNothing(t *testing.T) {
 	for _, partition := range []int32{2, 5} {
 		s, small := withCanary(t)
-		held := s.c.create(workloadKey{v1alpha1.StatefulSet, "held"}, workloadSpec{replicas: 2, partition: partition}, fastTiming)
+		held := s.c.create(v1alpha1.StatefulSet, "held", workloadSpec{replicas: 2, partition: partition}, fastTiming)
 		held.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
 		held.store()
 		s.c.advance(time.Hour)
@@ -345,7 +345,7 @@ func TestNothingThatAnEditorDoesToAFailedCanaryLetsTheOthersFollow(t *testing.T)
 		"it is rolled back":    func(_ *scenario, small *workload) { small.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "" }) },
 		"it is replaced": func(s *scenario, small *workload) {
 			s.c.deleteWorkload(small)
-			s.c.create(small.key, workloadSpec{replicas: 1}, fastTiming)
+			s.c.create(small.key.kind, small.key.name, workloadSpec{replicas: 1}, fastTiming)
 		},
 	} {
 		for _, flaw := range []defect{crashes, staysNotReady, exits} {

@@ -21,7 +21,7 @@ func withCopies(t *testing.T, seed uint64, quiet time.Duration) (s *scenario, fi
 		c.write(copyIn(in, db), map[string]string{"a": "1", "b": "1"})
 		c.advance(time.Minute)
 		first = s.w
-		s.w = c.create(workloadKey{v1alpha1.Deployment, qualified("web", in)}, workloadSpec{replicas: 1}, fastTiming)
+		s.w = c.create(v1alpha1.Deployment, qualified("web", in), workloadSpec{replicas: 1}, fastTiming)
 	}
 	restart := v1alpha1.Restart{
 		Canary: 1, CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}, SharedSources: []string{"secret/db"},
@@ -72,29 +72,6 @@ func TestCanaryThatRecoversWithAFixDoesNotPassTheBadContent(t *testing.T) {
 	}
 }
 
-// proceedAsFollower does what an administrator's kubectl kick proceed --override writes to a workload that waits for a trial.
-func (w *workload) proceedAsFollower() {
-	w.proceedWith(v1alpha1.Proceed{Override: true, ClusterOverride: true, AllNamespaces: true})
-}
-
-// proceedWith writes a decision to a workload that waits for a trial.
-func (w *workload) proceedWith(decision v1alpha1.Proceed) {
-	r := w.c.objects.request(w.key).DeepCopy()
-	r.Generation++
-	decision.Stamp = r.Status.Gate.Trial
-	decision.RequestedBy = "alice"
-	r.Spec.Proceed = &decision
-	w.c.put(r)
-}
-
-func (w *workload) proceed() {
-	r := w.c.objects.request(w.key).DeepCopy()
-	r.Generation++
-	r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.ID(), RequestedBy: "alice"}
-	r.Spec.Proceed.RequestedAt = new(metav1.NewMicroTime(w.c.now))
-	w.c.put(r)
-}
-
 func TestEachChangeNeedsItsOwnProceed(t *testing.T) {
 	s, small := withCanary(t)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
@@ -125,7 +102,7 @@ func TestAFailureOutlivesTheChangesOfOtherKeys(t *testing.T) {
 	const readsKeyB = 10
 	s, _ := withCanary(t)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
-	s.c.create(workloadKey{v1alpha1.Deployment, "other"}, workloadSpec{replicas: 1, id: templateID{layout: readsKeyB}}, fastTiming)
+	s.c.create(v1alpha1.Deployment, "other", workloadSpec{replicas: 1, id: templateID{layout: readsKeyB}}, fastTiming)
 	s.c.advance(time.Minute)
 	s.rotate("2" + string(crashes))
 	for i := range 8 {
@@ -139,7 +116,7 @@ func TestAFailureOutlivesTheChangesOfOtherKeys(t *testing.T) {
 func TestOneOfSeveralOnDeleteWorkloadsIsTheCanary(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
 	s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
-	small := s.c.create(workloadKey{v1alpha1.DaemonSet, "small"}, workloadSpec{replicas: 1, onDelete: true}, fastTiming)
+	small := s.c.create(v1alpha1.DaemonSet, "small", workloadSpec{replicas: 1, onDelete: true}, fastTiming)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
 	s.startLeader()
 	s.c.advance(time.Minute)

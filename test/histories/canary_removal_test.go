@@ -7,8 +7,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-func (w *workload) scaleToZero() { w.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 }) }
-
 func TestAFollowerWithANewRequestWaitsForTheFailureOfAnEarlierKey(t *testing.T) {
 	s, small := withCanary(t)
 	s.rotate("2" + string(crashes))

@@ -36,7 +36,7 @@ func TestAWaitForAWorkloadGoesOnUntilASourceHasChangedSinceTheTime(t *testing.T)
 		return ctx.Err() == nil
 	}
 	var out strings.Builder
-	keys := []workloads.Key{s.w.key.queueKey()}
+	keys := []workloads.Key{queueKey(s.w.key)}
 	if err := wait.ForWorkloads(ctx, s.c.pluginSession(&out), keys, connection.SingleNamespace(namespace), options); err != nil {
 		t.Fatalf("%s%v", &out, err)
 	}

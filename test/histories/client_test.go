@@ -60,19 +60,6 @@ func (r reader) List(ctx context.Context, list client.ObjectList, options ...cli
 	})
 }
 
-// Watch implements restarts.PodWatcher. A watch from an older version also shows a Pod that was deleted since.
-func (m *manager) Watch(_ context.Context, name types.NamespacedName, _ string, gone func()) {
-	for _, w := range m.c.workloads {
-		for _, p := range w.pods {
-			if p.name == name.Name {
-				p.watches[m] = gone
-				return
-			}
-		}
-	}
-	m.deliverEvent("Pod", gone)
-}
-
 // writer is the client of a manager: it reads from the cache and writes to the API server. Any other method panics.
 type writer struct {
 	client.Client
@@ -176,10 +163,7 @@ func (w writer) Patch(ctx context.Context, object client.Object, patch client.Pa
 			return apierrors.NewForbidden(schema.GroupResource{}, object.GetName(), errors.New("no restarts today"))
 		}
 		stamped, _ := workloads.Of(patched)
-		target := c.workloads[keyOf(stamped.Key)]
-		c.trace.patched(w.m, target)
-		target.stampedAt = c.now
-		target.writeSpec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
+		c.workloads[keyOf(stamped.Key)].restart(w.m.String(), stamped.Stamp())
 		copyInto(object, c.objects[addressOf(object)])
 		if rest := withoutStamp(patched); !bytes.Equal(rest, withoutStamp(current)) {
 			c.fail("the patch changes more than restartedAt: %s", rest)
@@ -225,20 +209,10 @@ func (s statusWriter) Update(ctx context.Context, object client.Object, _ ...cli
 	return s.parent.Update(ctx, object)
 }
 
-func encode(value any) []byte { return must(json.Marshal(value)) }
-
 // decode returns a new object of the same type as the example.
 func decode(data []byte, example client.Object) client.Object {
 	object := reflect.New(reflect.TypeOf(example).Elem()).Interface().(client.Object)
 	return must(object, json.Unmarshal(data, object))
-}
-
-// must panics on an error, which would be a mistake in the model.
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
 }
 
 // atCall returns a hook that acts at its nth call.

@@ -37,11 +37,7 @@ func (c *cluster) advance(d time.Duration) {
 
 // setTime moves the clock forward.
 func (c *cluster) setTime(later time.Time) {
-	if !later.After(c.now) {
-		return
-	}
-	c.now = later
-	c.reconciles = 0
+	c.now = latest(c.now, later)
 }
 
 // latest returns the latest of some times.

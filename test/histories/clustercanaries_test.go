@@ -18,7 +18,7 @@ func withClusterPolicy(t *testing.T, own int32, restart v1alpha1.Restart) (*scen
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	var all []*workload
 	for i := range 4 {
-		all = append(all, s.c.create(workloadKey{v1alpha1.Deployment, fmt.Sprint("app", i)}, workloadSpec{replicas: 1}, fastTiming))
+		all = append(all, s.c.create(v1alpha1.Deployment, fmt.Sprint("app", i), workloadSpec{replicas: 1}, fastTiming))
 	}
 	all = append(all, s.w)
 	s.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})

@@ -19,7 +19,7 @@ type acceptedFault struct {
 	// extraRestart is true if that is the whole fault.
 	extraRestart bool
 	// wayOut is nil if waiting is enough.
-	wayOut func(*play)
+	wayOut func(*cellTest)
 }
 
 var acceptedFaults = []acceptedFault{
@@ -27,13 +27,13 @@ var acceptedFaults = []acceptedFault{
 		cells:  regexp.MustCompile(`^(Deployment|StatefulSet|Rollout).*/canary/good/changing-nodes/`),
 		reason: "each replacement of a Pod starts the soak again, because the Pod before it may have been about to crash",
 		says:   "soak time",
-		wayOut: func(p *play) { p.setCanarySoak(time.Minute) },
+		wayOut: func(p *cellTest) { p.setCanarySoak(time.Minute) },
 	},
 	{
 		cells:  regexp.MustCompile(`^(Deployment|Rollout)/./no-policy/good/same-second/`),
 		reason: "without a policy, nothing has recorded the order of a write and a Pod within one second",
 		says:   "may have the old value",
-		wayOut: func(p *play) { p.w.deployNextImage() },
+		wayOut: func(p *cellTest) { p.w.deployNextImage() },
 	},
 	{
 		cells:  regexp.MustCompile(`^Rollout/./(deploy|deletion)/good/manual-restart/|^Rollout/./(KICK|canary)/good/probe/beforehand`),
@@ -52,8 +52,8 @@ var acceptedFaults = []acceptedFault{
 	},
 }
 
-// acceptedFault returns the entry of a cell, nil for none.
-func (c combination) acceptedFault() *acceptedFault {
+// acceptedFaultOf returns the entry of a cell, nil for none.
+func acceptedFaultOf(c combination) *acceptedFault {
 	if i := slices.IndexFunc(acceptedFaults, func(f acceptedFault) bool { return f.cells.MatchString(c.String()) }); i >= 0 {
 		return &acceptedFaults[i]
 	}

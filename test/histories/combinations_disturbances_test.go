@@ -10,23 +10,23 @@ import (
 )
 
 func (p *play) disturbAtMoment() {
-	newPods := slices.DeleteFunc(p.w.live(), func(pod *pod) bool { return !pod.scheduledAt.After(p.guide.storedAt) })
+	newPods := slices.DeleteFunc(p.web.live(), func(pod *pod) bool { return !pod.scheduledAt.After(p.guide.storedAt) })
 	allNew := len(newPods) == int(p.pods)
 	switch {
-	case p.moment == early && len(newPods) > 0, p.c.now.Sub(p.guide.storedAt) >= latestMoment:
+	case p.moment == early && len(newPods) > 0, p.kick.now.Sub(p.guide.storedAt) >= latestMoment:
 		p.disturb()
 	case allNew && p.delivery == byKICKAsCanary:
-		p.c.after(lateInSoak, p.disturb)
+		p.kick.after(lateInSoak, p.disturb)
 	case allNew:
 		p.disturb()
 	default:
-		p.c.after(time.Second, p.disturbAtMoment)
+		p.kick.after(time.Second, p.disturbAtMoment)
 	}
 }
 
 // disturb hits the second Pod of the rollout, which is an old one at the early moment and a new one later.
 func (p *play) disturb() {
-	w := p.w
+	w := p.web
 	ordinal := p.ordinalAt(min(1, int(p.pods)-1))
 	onPod := func(do func(*pod)) {
 		if live := w.live(); len(live) > 0 {
@@ -58,23 +58,23 @@ func (p *play) disturb() {
 		onPod(func(pod *pod) { pod.failProbe(15 * time.Second) })
 	case manualRestart:
 		p.manualRestarts++
-		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(p.c.now), RequestedBy: "alice"})
+		w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(p.kick.now), RequestedBy: "alice"})
 	case newLeader:
-		p.c.managers[0].stop()
-		p.c.after(15*time.Second, func() { p.startLeader() })
+		p.kick.managers[0].stop()
+		p.kick.after(15*time.Second, func() { p.kick.startManager(0, 0) })
 	case undisturbed, podAlwaysCrashes, sameSecond:
 	}
 }
 
 func (p *play) keepReplacingNode(ordinal int, lifetime time.Duration) {
-	replace := func() { p.w.replaceNode(p.w.nodeFor(ordinal)) }
+	replace := func() { p.web.replaceNode(p.web.nodeFor(ordinal)) }
 	replace()
-	p.endDisturbance = p.c.repeat(lifetime, replace)
+	p.endDisturbance = p.kick.repeat(lifetime, replace)
 }
 
 // breakOnePod lets the first or the last Pod of a rollout crash with any value. A value that breaks one Pod then breaks another.
 func (p *play) breakOnePod() {
-	w := p.w
+	w := p.web
 	ordinal := p.ordinalAt(0)
 	if p.moment == late {
 		ordinal = w.fragile
@@ -82,14 +82,4 @@ func (p *play) breakOnePod() {
 	}
 	w.makeFaulty(ordinal)
 	p.endDisturbance = func() { clear(w.faulty) }
-}
-
-// makeFaulty lets the Pod with an ordinal crash from now on, and its replacements too.
-func (w *workload) makeFaulty(ordinal int) {
-	w.faulty[ordinal] = true
-	for _, p := range w.live() {
-		if p.ordinal == ordinal {
-			p.crash(p.containers[0])
-		}
-	}
 }

@@ -3,7 +3,6 @@ package histories
 import (
 	"regexp"
 	"slices"
-	"testing"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -25,10 +24,12 @@ const (
 
 // play is the cluster and the user of one cell.
 type play struct {
-	*scenario
+	kick *kickCluster
+	// web is the workload of the cell.
+	web *workload
 	combination
 	guide *guide
-	// follower waits for the scenario's workload, and is nil unless that is a canary.
+	// follower waits for web, and is nil unless that is a canary.
 	follower       *workload
 	manualRestarts int
 	// endDisturbance removes a lasting disturbance.
@@ -37,33 +38,34 @@ type play struct {
 	deletesBrokenPods bool
 }
 
-func newPlay(t *testing.T, cell combination) *play {
-	p := &play{scenario: newEmptyScenario(t, 1), combination: cell, endDisturbance: func() {}}
-	p.c.write(db, map[string]string{passwordKey: contentMark + "-1"})
-	p.c.advance(time.Minute)
+// newPlay fills an empty cluster for a cell, and starts KICK.
+func newPlay(c *kickCluster, cell combination) *play {
+	p := &play{kick: c, combination: cell, endDisturbance: func() {}}
+	p.kick.write(db, map[string]string{passwordKey: contentMark + "-1"})
+	p.kick.advance(time.Minute)
 	slow := fastTiming
 	slow.startup = podStartup
 	if cell.value == exitsLater {
 		slow = withoutProbe()
 	}
 	spec := workloadSpec{replicas: cell.pods, onDelete: cell.strategy.onDelete, recreate: cell.strategy.recreate}
-	p.w = p.c.create(workloadKey{cell.strategy.kind, "web"}, spec, slow)
-	p.w.parallel = !cell.strategy.ordered
-	p.w.fragile = p.ordinalAt(int(cell.pods) - 1)
+	p.web = p.kick.create(cell.strategy.kind, "web", spec, slow)
+	p.web.parallel = !cell.strategy.ordered
+	p.web.fragile = p.ordinalAt(int(cell.pods) - 1)
 	if cell.delivery == byKICKAsCanary {
-		p.w.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
-		p.follower = p.c.create(workloadKey{v1alpha1.Deployment, "follower"}, workloadSpec{replicas: 1}, fastTiming)
+		p.web.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+		p.follower = p.kick.create(v1alpha1.Deployment, "follower", workloadSpec{replicas: 1}, fastTiming)
 	}
-	p.c.advance(10 * time.Minute)
+	p.kick.advance(10 * time.Minute)
 	if cell.disturbance == podAlwaysCrashes {
 		p.breakOnePod()
 	}
-	p.c.advance(time.Hour)
+	p.kick.advance(time.Hour)
 	if cell.delivery != byUnmanagedDeploy {
-		p.editPolicy(p.setPolicy)
+		p.kick.editPolicy("all", p.setPolicy)
 	}
-	p.startLeader()
-	p.c.advance(time.Minute)
+	p.kick.startManager(0, 0)
+	p.kick.advance(time.Minute)
 	return p
 }
 
@@ -88,15 +90,15 @@ func (p *play) ordinalAt(position int) int {
 	return position
 }
 
-// begin runs the pipeline up to its wait, and plans the rest.
-func (p *play) begin() {
+// begin runs the pipeline up to its wait, and plans the rest. The pipeline keeps its state file in the directory.
+func (p *play) begin(directory string) {
 	if p.moment == beforehand {
 		p.disturb()
-		p.c.advance(3 * time.Second)
+		p.kick.advance(3 * time.Second)
 	}
-	p.guide = p.scanBeforeRotation()
+	p.guide = p.kick.startGuide(directory)
 	p.deliver("2" + string(defects[p.value]))
-	p.c.repeat(userInterval, p.actAsUser)
+	p.kick.repeat(userInterval, p.actAsUser)
 	if p.moment != beforehand {
 		p.disturbAtMoment()
 	}
@@ -110,10 +112,10 @@ func (p *play) deliver(value string) {
 		if p.delivery == byUnmanagedDeploy && p.disturbance != sameSecond {
 			delay += time.Second
 		}
-		p.c.after(delay, p.w.deployNextImage)
+		p.kick.after(delay, p.web.deployNextImage)
 	case byDeletion:
-		for _, pod := range p.w.live() {
-			p.c.after(2*time.Second, pod.evict)
+		for _, pod := range p.web.live() {
+			p.kick.after(2*time.Second, pod.evict)
 		}
 	case byKICK, byKICKAsCanary:
 	}
@@ -121,13 +123,13 @@ func (p *play) deliver(value string) {
 
 // actAsUser promotes a release, and deletes one Pod that no controller replaces. Unless the user has deployed, that needs KICK's advice.
 func (p *play) actAsUser() {
-	w := p.w
+	w := p.web
 	if w.argo.phase == pausedAtCanary {
 		w.setReleasePhase(promoted)
 	}
 	pods := w.live()
 	slices.SortStableFunc(pods, func(a, b *pod) int { return p.ordinalAt(a.ordinal) - p.ordinalAt(b.ordinal) })
-	advised := p.delivery == byDeploy || p.delivery == byUnmanagedDeploy || w.isAdvisedToDeleteOldPods()
+	advised := p.delivery == byDeploy || p.delivery == byUnmanagedDeploy || isAdvisedToDeleteOldPods(w)
 	for _, pod := range pods {
 		awaited := w.spec.onDelete && advised && pod.outdated()
 		hopeless := p.deletesBrokenPods && pod.broken()
@@ -140,15 +142,6 @@ func (p *play) actAsUser() {
 
 var adviceToDeleteOldPods = regexp.MustCompile(`deleted? (the|all) old Pods`)
 
-func (w *workload) isAdvisedToDeleteOldPods() bool {
+func isAdvisedToDeleteOldPods(w *workload) bool {
 	return adviceToDeleteOldPods.MatchString(w.c.describeRequest(w))
-}
-
-func (p *play) restartsOf(w *workload) (count int) {
-	for _, patch := range p.c.trace.Patches {
-		if patch.Name == w.key.name {
-			count++
-		}
-	}
-	return count
 }

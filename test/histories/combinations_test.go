@@ -25,8 +25,10 @@ func TestCombinations(t *testing.T) {
 		}
 		t.Run(c.String(), func(t *testing.T) {
 			t.Parallel()
-			p := newPlay(t, c)
-			p.begin()
+			s := newEmptyScenario(t, 1)
+			p := &cellTest{s, newPlay(s.c, c)}
+			s.w = p.web
+			p.begin(t.TempDir())
 			switch c.value {
 			case goodValue:
 				p.expectGoodValueToArrive()
@@ -43,6 +45,12 @@ func TestCombinations(t *testing.T) {
 	}
 }
 
+// cellTest checks the outcome of one cell.
+type cellTest struct {
+	*scenario
+	*play
+}
+
 // sampleStep is a prime, so that the sample does not follow one dimension of the table.
 func sampleStep() int {
 	switch {
@@ -57,7 +65,7 @@ func sampleStep() int {
 
 // expectGoodValueToArrive: the value reaches every Pod with one restart at most, no alarm is false, and the pipeline exits with 0. Where
 // Kubernetes cannot go on, KICK names the cause, and finishes when that is gone.
-func (p *play) expectGoodValueToArrive() {
+func (p *cellTest) expectGoodValueToArrive() {
 	var falseAlarm string
 	var requestNamesCause bool
 	p.c.trace.onStatus = func(w *workload, status *v1alpha1.KickRequestStatus) {
@@ -72,7 +80,7 @@ func (p *play) expectGoodValueToArrive() {
 	finished := p.finishes()
 	p.c.trace.onStatus = nil
 	allowedRestarts := p.neededRestarts() + p.manualRestarts
-	switch fault := p.acceptedFault(); {
+	switch fault := acceptedFaultOf(p.combination); {
 	case fault == nil:
 	case fault.extraRestart:
 		allowedRestarts++
@@ -86,7 +94,7 @@ func (p *play) expectGoodValueToArrive() {
 		}
 	}
 	if !finished && p.kubernetesIsBlocked() {
-		onlyPipelineWaits := !p.w.hasUnfinishedRequest() && strings.Contains(p.guide.output.String(), "/"+p.w.key.name)
+		onlyPipelineWaits := !hasUnfinishedRequest(p.w) && strings.Contains(p.guide.output.String(), "/"+p.w.key.name)
 		p.check(requestNamesCause || onlyPipelineWaits, "KICK does not name the cause")
 		p.endDisturbance()
 		finished = p.finishes()
@@ -98,7 +106,7 @@ func (p *play) expectGoodValueToArrive() {
 
 // neededRestarts is zero if a deploy brings the value to all Pods. With OnDelete it replaces none, and the release of an Argo Rollout can
 // leave older Pods.
-func (p *play) neededRestarts() int {
+func (p *cellTest) neededRestarts() int {
 	if p.delivery == byDeploy && !p.strategy.onDelete && !p.w.isArgoRollout() {
 		return 0
 	}
@@ -106,13 +114,13 @@ func (p *play) neededRestarts() int {
 }
 
 // expectBadValueToBeStopped: a value with which no Pod becomes ready gets no exit code of 0, until it is corrected.
-func (p *play) expectBadValueToBeStopped() {
+func (p *cellTest) expectBadValueToBeStopped() {
 	p.check(!p.guide.mayRevokeWithin(playTime), "the pipeline exits with 0")
 	p.expectCorrectionToArrive()
 }
 
 // expectCorrectionToArrive: the bad value has passed no canary, and a good one finishes the rotation.
-func (p *play) expectCorrectionToArrive() {
+func (p *cellTest) expectCorrectionToArrive() {
 	if p.follower != nil && p.restartsOf(p.w) > 0 {
 		p.check(p.restartsOf(p.follower) == 0, "the value passes the canary")
 	}
@@ -123,7 +131,7 @@ func (p *play) expectCorrectionToArrive() {
 }
 
 // expectNoSuccessWithBrokenPod: no restart by KICK succeeds beside a Pod that the value has broken.
-func (p *play) expectNoSuccessWithBrokenPod() {
+func (p *cellTest) expectNoSuccessWithBrokenPod() {
 	end := p.c.now.Add(playTime)
 	p.guide.mayRevokeWithin(playTime)
 	p.c.advance(end.Sub(p.c.now))
@@ -132,16 +140,16 @@ func (p *play) expectNoSuccessWithBrokenPod() {
 		p.check(!slices.ContainsFunc(done.Pods, broken), "a restart succeeds with a broken Pod")
 	}
 	if p.restartsOf(p.w) > 0 && slices.ContainsFunc(p.w.live(), (*pod).broken) {
-		p.check(p.w.hasUnfinishedRequest(), "the request has ended beside a broken Pod")
+		p.check(hasUnfinishedRequest(p.w), "the request has ended beside a broken Pod")
 	}
 }
 
 // finishes reports whether the pipeline exits with 0, every Pod has the value, and KICK has no request left that is open or has failed.
-func (p *play) finishes() bool {
+func (p *cellTest) finishes() bool {
 	if !p.guide.mayRevokeWithin(playTime) {
 		return false
 	}
-	unfinished := func(w *workload) bool { return len(w.lackingSources()) > 0 || w.hasUnfinishedRequest() }
+	unfinished := func(w *workload) bool { return len(w.lackingSources()) > 0 || hasUnfinishedRequest(w) }
 	for end := p.c.now.Add(playTime); p.c.now.Before(end); {
 		if p.c.advance(latestMoment); !slices.ContainsFunc(p.c.sortedWorkloads(), unfinished) {
 			return true
@@ -150,13 +158,13 @@ func (p *play) finishes() bool {
 	return false
 }
 
-func (w *workload) hasUnfinishedRequest() bool {
+func hasUnfinishedRequest(w *workload) bool {
 	r := w.c.objects.request(w.key)
 	return r != nil && r.Status.Phase != v1alpha1.PhaseSucceeded && r.Status.Phase != v1alpha1.PhaseNoLongerRequired
 }
 
 // kubernetesIsBlocked reports whether the disturbance keeps Kubernetes from replacing or creating a Pod, or from running any.
-func (p *play) kubernetesIsBlocked() bool {
+func (p *cellTest) kubernetesIsBlocked() bool {
 	w := p.w
 	awaitsKubernetes := func(pod *pod) bool {
 		if w.spec.onDelete {
@@ -172,22 +180,31 @@ func (p *play) kubernetesIsBlocked() bool {
 }
 
 // isDisturbed reports whether a Pod cannot become ready, whatever the value is.
-func (p *play) isDisturbed(pod *pod) bool {
+func (p *cellTest) isDisturbed(pod *pod) bool {
 	losesItsNode := p.disturbance == nodesNeverSettle && pod.node.joinedAt.After(startTime)
 	return losesItsNode || pod.node.down || pod.node.full || p.w.faulty[pod.ordinal]
 }
 
 // namesDisturbedPod reports whether a message names such a Pod, or its node.
-func (p *play) namesDisturbedPod(message string) bool {
+func (p *cellTest) namesDisturbedPod(message string) bool {
 	return slices.ContainsFunc(p.w.pods, func(pod *pod) bool {
 		named := strings.Contains(message, pod.name) || strings.Contains(message, pod.node.name)
 		return named && p.isDisturbed(pod)
 	})
 }
 
-func (p *play) check(holds bool, fault string) {
+func (p *cellTest) check(holds bool, fault string) {
 	p.Helper()
 	if !holds {
 		p.Fatalf("%s\nwrong outcome: %s; the request is %s", p.c.recentLog(), fault, p.c.describeRequest(p.w))
 	}
+}
+
+func (p *cellTest) restartsOf(w *workload) (count int) {
+	for _, patch := range p.c.trace.Patches {
+		if patch.Name == w.key.name {
+			count++
+		}
+	}
+	return count
 }

@@ -56,7 +56,7 @@ func TestADeniedPatchDoesNotCostARolloutItsPlace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
 			s.c.write(mail, map[string]string{"a": contentMark})
-			other := s.c.create(workloadKey{v1alpha1.Deployment, "other"}, workloadSpec{replicas: 1, id: templateID{layout: 9}}, fastTiming)
+			other := s.c.create(v1alpha1.Deployment, "other", workloadSpec{replicas: 1, id: templateID{layout: 9}}, fastTiming)
 			s.c.restartLimit = 1
 			s.c.advance(time.Minute)
 			m := s.startLeader()
@@ -84,7 +84,7 @@ func TestADeniedPatchDoesNotCostARolloutItsPlace(t *testing.T) {
 func TestANewLeaderCountsARestartThatStillShowsItsDenial(t *testing.T) {
 	for seed := range uint64(8) {
 		s := newScenario(t, v1alpha1.Deployment, seed)
-		s.c.create(workloadKey{v1alpha1.Deployment, "other"}, workloadSpec{replicas: 3}, fastTiming)
+		s.c.create(v1alpha1.Deployment, "other", workloadSpec{replicas: 3}, fastTiming)
 		s.c.restartLimit = 1
 		s.c.trace.Limit = 1
 		m := s.startLeader()

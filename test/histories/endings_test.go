@@ -43,16 +43,6 @@ func (s *scenario) restartController() {
 	s.w.resync()
 }
 
-// finishTerminations removes the terminating Pods, as a node does that responds again.
-func (w *workload) finishTerminations() {
-	w.timing.stop = fastTiming.stop
-	for _, p := range slices.Clone(w.pods) {
-		if p.deleted {
-			p.remove()
-		}
-	}
-}
-
 // rotateAfter returns a cause that prepares the cluster, and then changes the Secret.
 func rotateAfter(prepare func(*scenario)) func(*scenario) {
 	return func(s *scenario) {

@@ -14,17 +14,15 @@ import (
 )
 
 // explainAs runs kubectl kick explain with the permissions of a user.
-func (s *scenario) explainAs(user pluginClient) explain.Report {
-	cluster := s.c.pluginSession(io.Discard).Cluster
-	user.c = s.c
-	cluster.Client = user
-	target := must(cluster.Workload(quietCtx, s.w.key.queueKey()))
+func (s *scenario) explainAs(user role) explain.Report {
+	cluster := s.c.pluginSessionAs(user, io.Discard).Cluster
+	target := must(cluster.Workload(quietCtx, queueKey(s.w.key)))
 	return must(must(inspect.New(quietCtx, cluster, namespace)).Report(quietCtx, target))
 }
 
 var (
-	roleEdit        = pluginClient{editor: true}
-	roleKickRestart = pluginClient{editor: true, withoutSecrets: true}
+	roleEdit        = role{editor: true}
+	roleKickRestart = role{editor: true, withoutSecrets: true}
 )
 
 // withSecretsAtRest has a workload that is up to date. It requires the Secret db, and the Secret mail is optional.
@@ -64,8 +62,8 @@ func TestExplainShowsAnUnreadSecretToAUserWhoMayNotReadSecrets(t *testing.T) {
 			s.c.deniesLedger = true
 			change(s)
 			s.c.advance(time.Second)
-			want := s.explainAs(pluginClient{})
-			for _, user := range slices.Repeat([]pluginClient{roleEdit, roleKickRestart}, 10) { // The order of a map varies.
+			want := s.explainAs(role{})
+			for _, user := range slices.Repeat([]role{roleEdit, roleKickRestart}, 10) { // The order of a map varies.
 				got := s.explainAs(user)
 				if got.Result.Outcome != explain.Undecided || got.Result != want.Result || !reflect.DeepEqual(got.Answer, want.Answer) {
 					t.Fatalf("the user reads %+v %+v, and an administrator %+v %+v", got.Result, got.Answer, want.Result, want.Answer)
@@ -88,7 +86,7 @@ func TestAdoptionTrustDoesNotCoverAnUnreadVersion(t *testing.T) {
 	s.c.deniesLedger = true
 	s.rotate("3")
 	s.c.advance(time.Second)
-	for _, user := range []pluginClient{{}, roleKickRestart} {
+	for _, user := range []role{{}, roleKickRestart} {
 		if result := s.explainAs(user).Result; result.Outcome != explain.Undecided {
 			t.Errorf("the result is %+v", result)
 		}

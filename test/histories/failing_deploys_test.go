@@ -13,7 +13,7 @@ import (
 )
 
 // commitOf is an upgrade that gives the Secret a value, and waits for the Pods as Flux does.
-func (ch *chart) commitOf(value string) upgrade {
+func commitOf(ch *chart, value string) upgrade {
 	u := upgrade{values: ch.currentValues(), wait: true}
 	u.content[db] = map[string]string{"a": contentMark + "-" + value}
 	return u
@@ -43,9 +43,9 @@ func TestAHealthyWorkloadKeepsItsPodsWhileAnotherFailsTheUpgrade(t *testing.T) {
 	for _, how := range strategies {
 		t.Run(how.name, func(t *testing.T) {
 			s := withStrategy(t, how)
-			worker := s.c.create(workloadKey{v1alpha1.Deployment, "worker"}, workloadSpec{replicas: 1}, fastTiming)
+			worker := s.c.create(v1alpha1.Deployment, "worker", workloadSpec{replicas: 1}, fastTiming)
 			ch := s.installHelmRelease(worker)
-			bad := ch.commitOf("2" + string(staysNotReady))
+			bad := commitOf(ch, "2"+string(staysNotReady))
 			bad.templates[worker] = templateID{image: 1, imageMissing: true}
 			bad.rollBack = true
 			ch.upgrade(bad)
@@ -70,10 +70,10 @@ func TestARevertHealsUnderAHelmReleaseWheneverItDoesWithoutGitOps(t *testing.T) 
 						ch := s.installHelmRelease()
 						ch.underFlux = provider == v1alpha1.ProviderFlux
 						s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.GitOps.Provider = provider })
-						ch.upgrade(ch.commitOf("2" + string(fault)))
+						ch.upgrade(commitOf(ch, "2"+string(fault)))
 						s.c.advance(delay)
 						s.expectRestarts(1)
-						ch.upgrade(ch.commitOf("1"))
+						ch.upgrade(commitOf(ch, "1"))
 						s.c.advance(30 * time.Minute)
 						return s
 					}
@@ -115,12 +115,12 @@ func TestAPodThatNeverBecomesReadyEndsTheWaitForItsOwnerWithoutAnEvent(t *testin
 
 func TestAPartlyUnreadyWorkloadThatWaitsForAHealthyCanaryHearsOfTheOverride(t *testing.T) {
 	s := recreating(t)
-	canary := s.c.create(workloadKey{v1alpha1.Deployment, "canary"}, workloadSpec{replicas: 1}, fastTiming)
+	canary := s.c.create(v1alpha1.Deployment, "canary", workloadSpec{replicas: 1}, fastTiming)
 	canary.labelAsCanary()
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
 	ch := s.installHelmRelease(canary)
 	s.w.live()[0].failProbe(time.Hour)
-	ch.upgrade(ch.commitOf("2"))
+	ch.upgrade(commitOf(ch, "2"))
 	s.c.advance(2 * time.Minute)
 	s.expectAwaitingCanary("/web -n shop --override")
 	s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice", Override: true})
@@ -140,7 +140,7 @@ func TestADeadNodeDoesNotEndTheWaitForAnOwner(t *testing.T) {
 func TestAHookThatWaitsForKICKGetsItsRestartUnderAHelmRelease(t *testing.T) {
 	s := recreating(t)
 	ch := s.installHelmRelease()
-	u := ch.commitOf("2")
+	u := commitOf(ch, "2")
 	u.applyDelay = time.Minute // The request is waiting by then, and only Helm's record announces the hook.
 	u.post = job{awaitsKICK: true}
 	ch.upgrade(u)
@@ -156,7 +156,7 @@ func TestAFailedMigrationBlocksEvenABrokenWorkload(t *testing.T) {
 	ch := s.installHelmRelease()
 	ch.hookSources = map[sourceref.Source]bool{db: true}
 	s.w.live()[0].failProbe(2 * time.Hour)
-	u := ch.commitOf("2")
+	u := commitOf(ch, "2")
 	u.templates[s.w] = templateID{image: 1}
 	u.pre = job{duration: time.Minute, fails: true}
 	ch.upgrade(u)
@@ -190,7 +190,7 @@ func TestExplainRepeatsThatACorrectionWaitsForHelm(t *testing.T) {
 	s.rotate("2" + string(staysNotReady))
 	s.c.advance(2 * time.Minute)
 	ch.hookSources = map[sourceref.Source]bool{db: true}
-	u := ch.commitOf("3")
+	u := commitOf(ch, "3")
 	u.pre = job{duration: 4 * time.Minute}
 	ch.upgrade(u)
 	s.c.advance(time.Minute)

@@ -57,20 +57,6 @@ func (g *generator) end() {
 	g.trace.End.WritesAtRest = g.writesAtRest(c.managers[0])
 }
 
-// unblock takes back what users have done to keep a rollout from completing.
-func (w *workload) unblock() {
-	w.updateSpec(func(s *workloadSpec) {
-		s.paused = false
-		s.id.imageMissing = false
-	})
-	for _, p := range w.live() {
-		if !w.parallel && p.revision.id.imageMissing { // Its controller never replaces such a Pod.
-			w.deletePod(p)
-			w.resync()
-		}
-	}
-}
-
 // leaveOneManager leaves one healthy manager. It takes longer than any Job, any command of Helm and any failure of Flux.
 func (g *generator) leaveOneManager() {
 	c := g.c
@@ -82,25 +68,6 @@ func (g *generator) leaveOneManager() {
 	}
 	for len(c.managers) > 1 {
 		c.managers[1].stop()
-	}
-}
-
-// followAdvice deletes the Pods that the request asks a user to delete: all Pods under OnDelete, and a Pod that blocks the rollout.
-func (w *workload) followAdvice() {
-	r := w.c.objects.request(w.key)
-	if r == nil || r.Status.Phase == v1alpha1.PhaseSucceeded {
-		return
-	}
-	for _, p := range w.live() {
-		awaited := reasonOf(&r.Status) == v1alpha1.ReasonAwaitingManualReplacement
-		message := r.Status.Ready().Message
-		anyUnready := r.Status.Phase == v1alpha1.PhaseFailed && strings.Contains(message, "until you delete it")
-		named := anyUnready || strings.Contains(message, p.name)
-		blocks := !p.ready && named
-		if awaited || blocks {
-			w.deletePod(p)
-			w.resync()
-		}
 	}
 }
 
@@ -122,7 +89,7 @@ func (g *generator) writesAtRest(leader *manager) int {
 			leader.changes.Add(sourceKey(name))
 		}
 		for _, w := range g.c.sortedWorkloads() {
-			leader.restarts.Add(w.key.queueKey())
+			leader.restarts.Add(queueKey(w.key))
 		}
 		g.c.advance(then)
 	}

@@ -191,12 +191,12 @@ func (g *generator) skipUnstartedCanary(t *rapid.T, deleted []client.Object) {
 	}
 	rotate()
 	c.advance(time.Minute)
-	canary := c.create(workloadKey{v1alpha1.Deployment, "labelled"}, workloadSpec{replicas: 1}, fastTiming)
+	canary := c.create(v1alpha1.Deployment, "labelled", workloadSpec{replicas: 1}, fastTiming)
 	canary.labelAsCanary()
 	var followers []*workload
 	for _, in := range namespaces {
-		key := workloadKey{oneOf(t, "kind", builtinKinds...), qualified("follower", in)}
-		followers = append(followers, c.create(key, workloadSpec{replicas: 2}, fastTiming))
+		kind := oneOf(t, "kind", builtinKinds...)
+		followers = append(followers, c.create(kind, qualified("follower", in), workloadSpec{replicas: 2}, fastTiming))
 	}
 	c.advance(10 * time.Minute)
 
@@ -216,7 +216,7 @@ func (g *generator) skipUnstartedCanary(t *rapid.T, deleted []client.Object) {
 // proceedOn makes the decision on one follower, and notes for the judge what becomes of all workloads but the canary.
 func (g *generator) proceedOn(follower *workload, others []*workload) {
 	if g.c.objects.request(follower.key).Status.Gate == nil {
-		g.c.t.Fatalf("%s\n%s has not waited for the canary", g.c.recentLog(), follower.key)
+		g.c.fatalf("%s has not waited for the canary", follower.key)
 	}
 	proceed := judge.Proceed{At: g.c.now}
 	follower.proceedAsFollower()

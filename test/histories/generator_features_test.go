@@ -104,7 +104,7 @@ const wreckName = "forgotten"
 func (g *generator) addWreck(t *rapid.T) {
 	if g.hasWreck = !g.c.hasPDB && g.c.chart == nil; g.hasWreck {
 		spec := workloadSpec{replicas: 1, id: templateID{layout: oneOf(t, "shape", 0, 2, 5), imageCrashes: true}}
-		g.c.create(workloadKey{v1alpha1.Deployment, wreckName}, spec, fastTiming).parallel = true
+		g.c.create(v1alpha1.Deployment, wreckName, spec, fastTiming).parallel = true
 	}
 }
 

@@ -13,8 +13,7 @@ import (
 
 // writeCleanly writes new values in a second of their own, so that the write has a timestamp.
 func (g *generator) writeCleanly(name sourceref.Source, edit func(map[string]string)) {
-	history := g.c.history[name]
-	g.c.advance(max(0, history[len(history)-1].at.Truncate(time.Second).Add(time.Second).Sub(g.c.now)))
+	g.c.advance(max(0, g.c.changedAt(name).Truncate(time.Second).Add(time.Second).Sub(g.c.now)))
 	if current := g.c.sources[name]; current != nil && !g.c.second().After(current.written()) {
 		g.c.advance(time.Second)
 	}
@@ -48,7 +47,7 @@ func (g *generator) rotate(t *rapid.T) func() {
 // repair replaces bad and missing values by new ones.
 func (g *generator) repair(data map[string]string) {
 	for _, key := range []string{"a", "b", "c"} {
-		if data[key] == "" || hasDefect(use{key: key}.partOf(data)) {
+		if data[key] == "" || hasDefect(map[string]string{key: data[key]}) {
 			maps.Copy(data, g.newContent(key))
 		}
 	}

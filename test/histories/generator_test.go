@@ -9,11 +9,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/wait"
+	"github.com/kick-dev/kick/test/histories/judge"
 )
 
 // action draws an event. The event runs at once, or between two writes of a manager.
@@ -21,7 +23,7 @@ type action func(*rapid.T) func()
 
 // generator draws a history. Each history has the common actions, and some of the features.
 type generator struct {
-	c       *cluster
+	c       *kickCluster
 	trace   *tracer
 	hostile bool
 	// extraDraws takes nothing from rapid's sequence, so a choice that is added here leaves the other draws of a seed as they are.
@@ -33,7 +35,9 @@ type generator struct {
 	// twoLeaders is true if two managers may lead at once. They count separately, so limits and canaries are not promised.
 	twoLeaders bool
 	namespaces []string
-	kinds      []v1alpha1.WorkloadKind
+	// namespaceObjects lets the aftermath create the namespaces again.
+	namespaceObjects []client.Object
+	kinds            []v1alpha1.WorkloadKind
 	// fixed has the settings of the cluster policy that stay as they are during the history, and policy the last version of it.
 	fixed, policy v1alpha1.ClusterKickPolicySpec
 	// tenants is true if the namespaces have policies of their own.
@@ -48,11 +52,9 @@ type generator struct {
 	waits map[wait.Result]int
 }
 
-var allKinds = append(slices.Clone(builtinKinds), v1alpha1.ArgoRollout)
-
 func newGenerator(t *rapid.T, hostile bool) *generator {
 	seed := rapid.Uint64().Draw(t, "order of work")
-	c := newCluster(t, seed)
+	c := newKickCluster(t, seed)
 	g := &generator{
 		c: c, trace: c.trace, hostile: hostile, waits: map[wait.Result]int{}, twoLeaders: oneIn(t, "two leaders", 7),
 		latency: millis(t, "latency", 0, 1, 40, 900, 4000), outage: millis(t, "outage", 0, 0, 1500, 20000),
@@ -87,6 +89,30 @@ func newGenerator(t *rapid.T, hostile bool) *generator {
 	return g
 }
 
+// play draws the steps of the history, lets the faults end, and asks the judge. It returns the trace so far, and the number of rotations
+// by the result of their last command.
+func (g *generator) play(t *rapid.T) (judge.Trace, map[wait.Result]int) {
+	t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
+		oneOf(t, "action", g.actions...)(t)()
+		g.c.advance(millis(t, "pause", 1, 7, 90, 450, 1300, 2500, 7000, 20000, 45000))
+	}})
+	g.end()
+	g.rotateAtRest()
+	g.namespaceObjects = g.c.objects.all("Namespace") // The next step may delete one.
+	g.failCanaryAndProceed(t)
+	g.c.askJudge()
+	return g.trace.Trace, g.waits
+}
+
+// playAftermath deletes all namespaces after play. Some histories fill them again, and ask the judge once more.
+func (g *generator) playAftermath(t *rapid.T) {
+	g.deleteAllNamespaces(t)
+	if oneIn(t, "a canary that never starts", 3) {
+		g.skipUnstartedCanary(t, g.namespaceObjects)
+		g.c.askJudge()
+	}
+}
+
 func (g *generator) createWorkloads(t *rapid.T) {
 	c := g.c
 	for _, in := range g.namespaces {
@@ -103,7 +129,7 @@ func (g *generator) createWorkloads(t *rapid.T) {
 				spec.extraSource = oneOf(t, "declared", allSources...)
 			}
 			spec.id.neverRestarts = g.extraDraws.IntN(3) == 0 && len(podLayouts[spec.id.layout].apps) == 1
-			w := c.create(workloadKey{oneOf(t, "kind", g.kinds...), qualified(fmt.Sprint("web", i), in)}, spec, drawModerateTiming(t))
+			w := c.create(oneOf(t, "kind", g.kinds...), qualified(fmt.Sprint("web", i), in), spec, drawModerateTiming(t))
 			w.parallel = true
 		}
 	}
@@ -112,7 +138,7 @@ func (g *generator) createWorkloads(t *rapid.T) {
 
 // mayStandStill reports whether one Pod that is down blocks the rollout. KICK lets other namespaces use its place then, so a history with
 // such a workload has limits, but they are not promised.
-func (w *workload) mayStandStill() bool { return w.isArgoRollout() || !w.parallel }
+func mayStandStill(w *workload) bool { return w.isArgoRollout() || !w.parallel }
 
 // drawModerateTiming lets every rollout finish within its deadline.
 func drawModerateTiming(t *rapid.T) timing {

@@ -67,10 +67,6 @@ func (g *generator) rotateAndScale(t *rapid.T) func() {
 	}
 }
 
-func (w *workload) scaleTo(replicas int32) {
-	w.updateSpec(func(s *workloadSpec) { s.replicas = replicas })
-}
-
 func (g *generator) togglePause(t *rapid.T) func() {
 	w := g.workload(t)
 	pauses := oneIn(t, "pauses", 3) && w.key.kind == v1alpha1.Deployment
@@ -114,10 +110,7 @@ func (g *generator) exhaustNodes(t *rapid.T) func() {
 }
 
 func (g *generator) deletePod(t *rapid.T) func() {
-	return g.onContainer(t, func(p *pod, _ *container) {
-		p.w.deletePod(p)
-		p.w.resync()
-	})
+	return g.onContainer(t, func(p *pod, _ *container) { p.evict() })
 }
 
 func (g *generator) crash(t *rapid.T) func() { return g.onContainer(t, (*pod).crash) }
@@ -142,7 +135,7 @@ func (g *generator) followAdvice(t *rapid.T) func() { return g.workload(t).follo
 func (g *generator) askForRestart(t *rapid.T) func() {
 	w := g.workload(t)
 	if oneIn(t, "redirected", 4) {
-		return w.redirect
+		return func() { g.c.redirect(w) }
 	}
 	override := g.fixed.OverrideRight == v1alpha1.OverrideInCluster && g.c.chart == nil && rapid.Bool().Draw(t, "override")
 	return func() {

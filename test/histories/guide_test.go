@@ -3,6 +3,7 @@ package histories
 import (
 	"cmp"
 	"context"
+	"io"
 	"path/filepath"
 	"strings"
 	"time"
@@ -10,32 +11,34 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/wait"
 	"github.com/kick-dev/kick/test/histories/judge"
 )
 
-// guide is a user who rotates the Secret of a scenario with the pipeline of docs/rotation.md, one command at a time.
+// guide is a user who rotates the Secret db with the pipeline of docs/rotation.md, one command at a time.
 type guide struct {
 	*rotation
 	// output is what the last command has printed.
 	output strings.Builder
 }
 
-// scanBeforeRotation runs the first command of the pipeline.
-func (s *scenario) scanBeforeRotation() *guide {
-	s.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
-	old := s.c.content(db).data[passwordKey]
+// startGuide runs the first command of the pipeline, which writes its state file into a directory.
+func (c *kickCluster) startGuide(directory string) *guide {
+	c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	old := c.content(db).data[passwordKey]
 	g := &guide{rotation: &rotation{
-		rotationPlan: rotationPlan{namespaces: []string{namespace}, form: printedPipeline},
-		c:            s.c, oldValue: old, oldValueFile: old, stateFile: filepath.Join(s.TempDir(), "rotation.json"),
+		c: c, namespaces: []string{namespace}, form: printedPipeline,
+		oldValue: old, oldValueFile: old, stateFile: filepath.Join(directory, "rotation.json"),
 	}}
 	options := g.options()
 	options.Expected = nil
-	report, err := wait.Prepare(quietCtx, s.c.pluginSession(&g.output), scan.Query{In: connection.SingleNamespace(namespace)}, options)
+	report, err := wait.Prepare(quietCtx, c.pluginSession(&g.output), scan.Query{In: connection.SingleNamespace(namespace)}, options)
 	if err != nil {
-		s.Fatalf("%s\nthe scan fails: %v", s.c.recentLog(), err)
+		c.fatalf("the scan fails: %v", err)
 	}
 	must(report, report.WriteTable(&g.output, false))
 	return g
@@ -74,16 +77,19 @@ func (g *guide) mayRevokeWithin(timeout time.Duration) bool {
 	return err == nil
 }
 
-func (s *scenario) expectRevocation(g *guide) {
-	s.Helper()
-	if !g.mayRevokeWithin(time.Hour) {
-		s.Fatalf("%s\nthe wait does not exit with 0", s.c.recentLog())
-	}
+// waitStrictlyFor runs wait --strict for a workload, and gives up before the user would intervene.
+func (g *guide) waitStrictlyFor(w *workload) wait.Result {
+	return g.run(time.Minute, func(ctx context.Context, s *session.Session, options wait.Options) error {
+		options.Strict = true
+		return wait.ForWorkloads(ctx, s, []workloads.Key{queueKey(w.key)}, connection.SingleNamespace(namespace), options)
+	})
 }
 
-func (s *scenario) expectNoRevocation(g *guide, says string) {
-	s.Helper()
-	if g.mayRevokeWithin(time.Hour) || !strings.Contains(g.output.String(), says) {
-		s.Fatalf("%s\nthe wait should go on, and say %q", s.c.recentLog(), says)
-	}
+// scanAgainFor runs the scan of a retry, which has kept the state file.
+func (g *guide) scanAgainFor(oldValue string) error {
+	g.oldValueFile = oldValue
+	options := g.options()
+	options.Expected = nil
+	_, err := wait.Prepare(quietCtx, g.c.pluginSession(io.Discard), scan.Query{In: connection.SingleNamespace(namespace)}, options)
+	return err
 }

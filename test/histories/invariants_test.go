@@ -170,7 +170,6 @@ func TestTwoLeadersMakeOneRequest(t *testing.T) {
 }
 
 var (
-	denyWindow    = v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "*/15 * * * *", Duration: "5m"}
 	nightlyWindow = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "0 3 * * *", Duration: "1h"}
 	invalidWindow = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "always", Duration: "1h"}
 )
@@ -281,7 +280,7 @@ func TestAWorkloadAfterItsSourcesHasNoRequest(t *testing.T) {
 		s.c.advance(time.Minute)
 		s.c.deleteWorkload(s.w)
 		s.c.advance(time.Minute)
-		s.w = s.c.create(workloadKey{s.w.key.kind, "later"}, workloadSpec{replicas: 2}, fastTiming)
+		s.w = s.c.create(s.w.key.kind, "later", workloadSpec{replicas: 2}, fastTiming)
 		s.c.advance(time.Hour)
 		if len(s.c.objects.all("KickRequest")) != 0 {
 			s.Errorf("%d requests", len(s.c.objects.all("KickRequest")))

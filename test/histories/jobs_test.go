@@ -20,10 +20,15 @@ type jobPod struct {
 
 func (c *cluster) runJob(in string, length time.Duration) {
 	name := copyIn(in, db)
-	p := &jobPod{"export-" + c.id(), in, c.now, containerRead{use{"job", name, envFrom, "", false}, c.content(name)}}
+	p := &jobPod{"export-" + c.nextID(), in, c.now, containerRead{use{"job", name, envFrom, "", false}, c.content(name)}}
 	c.logf("Job %s starts in %s, for %s", p.name, in, length)
 	c.jobs = append(c.jobs, p)
 	c.after(length, func() { c.jobs = slices.DeleteFunc(c.jobs, func(other *jobPod) bool { return other == p }) })
+}
+
+// deleteJobs deletes the running Jobs of some namespaces.
+func (c *cluster) deleteJobs(namespaces []string) {
+	c.jobs = slices.DeleteFunc(c.jobs, func(p *jobPod) bool { return slices.Contains(namespaces, p.namespace) })
 }
 
 func (p *jobPod) object() *corev1.Pod {

@@ -4,9 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"strings"
-
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // reporter is what the model needs of testing.T or rapid.T.
@@ -20,14 +17,6 @@ type journal struct {
 	lines []func() string
 	// failure is the first fault that ends a history at once, such as a panic or a busy loop.
 	failure string
-	// writes counts KICK's writes, and events holds the reason of each of its events.
-	writes int
-	events []string
-	// nodeReads counts how often a node was read.
-	nodeReads int
-	podPages  podPages
-	// warnings are the events of the type Warning.
-	warnings []string
 }
 
 const clockFormat = "15:04:05.000"
@@ -56,10 +45,15 @@ func (c *cluster) fail(format string, args ...any) {
 	}
 }
 
+// fatalf ends the test with the end of the journal. Only the goroutine of the test may call it.
+func (c *cluster) fatalf(format string, args ...any) {
+	c.t.Fatalf("%s\n%s", c.recentLog(), fmt.Sprintf(format, args...))
+}
+
 // report ends the test if there was a fault.
 func (c *cluster) report() {
 	if c.failure != "" {
-		c.t.Fatalf("%s\n%s", c.recentLog(), c.failure)
+		c.fatalf("%s", c.failure)
 	}
 }
 
@@ -69,13 +63,4 @@ func (c *cluster) askJudge() {
 		const mark = "\nbroken promise: " // The command soak searches for it.
 		c.t.Fatalf("%s", c.recentLog()+mark+strings.Join(broken, mark))
 	}
-}
-
-// Eventf implements events.EventRecorder.
-func (c *cluster) Eventf(_, _ runtime.Object, kind, reason, _, note string, args ...any) {
-	c.events = append(c.events, reason)
-	if kind == corev1.EventTypeWarning {
-		c.warnings = append(c.warnings, reason)
-	}
-	c.trace.printed(fmt.Sprintf(note, args...))
 }

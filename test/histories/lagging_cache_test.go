@@ -12,7 +12,7 @@ import (
 // I5: the cache does not show the requests yet, and a user's edit makes the next status write of the running restart fail.
 func TestAWriteConflictDoesNotFreeTheSlotOfARunningRestart(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
-	other := s.c.create(workloadKey{v1alpha1.StatefulSet, "other"}, workloadSpec{replicas: 3}, fastTiming)
+	other := s.c.create(v1alpha1.StatefulSet, "other", workloadSpec{replicas: 3}, fastTiming)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.MaxConcurrent = new(int32(1)) })
 	const latency = 2 * time.Minute
 	leader := s.c.startManager(latency, 0)
@@ -22,7 +22,7 @@ func TestAWriteConflictDoesNotFreeTheSlotOfARunningRestart(t *testing.T) {
 	s.rotate("2")
 	s.c.advance(latency + time.Second)
 	for _, w := range s.c.sortedWorkloads() { // Any event can enqueue a workload before the watch shows its new request.
-		leader.restarts.Add(w.key.queueKey())
+		leader.restarts.Add(queueKey(w.key))
 	}
 	s.c.advance(15 * time.Second)
 	s.expectRestarts(1)
@@ -49,7 +49,7 @@ func TestARunningRestartCountsAgainstANewLimitDespiteAWriteConflict(t *testing.T
 	s.w.timing.stuck = true
 	s.rotate("2")
 	s.c.advance(20 * time.Second)
-	other := s.c.create(workloadKey{v1alpha1.StatefulSet, "other"}, workloadSpec{replicas: 3}, fastTiming)
+	other := s.c.create(v1alpha1.StatefulSet, "other", workloadSpec{replicas: 3}, fastTiming)
 	s.c.advance(time.Minute)
 
 	editRequest()

@@ -159,7 +159,7 @@ func TestALaggingLeaderDoesNotKeepCreatingTheRequestOfADeletedWorkload(t *testin
 		previous := s.w
 		s.c.orphan(previous)
 		withoutSources := workloadSpec{replicas: 3, paused: true, id: templateID{layout: 8}}
-		s.w = s.c.create(previous.key, withoutSources, fastTiming)
+		s.w = s.c.create(previous.key.kind, previous.key.name, withoutSources, fastTiming)
 		s.w.adoptPods(previous)
 		s.rotate("2")
 		s.c.advance(time.Hour) // The simulation fails if a manager never comes to rest.
@@ -170,7 +170,7 @@ func TestALaggingLeaderDoesNotKeepCreatingTheRequestOfADeletedWorkload(t *testin
 func TestADeployThatANewLeaderTakesForARestartEntitlesToNoPlace(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.c.restartLimit = 1
-	other := s.c.create(workloadKey{v1alpha1.Deployment, "other"}, workloadSpec{replicas: 3}, fastTiming)
+	other := s.c.create(v1alpha1.Deployment, "other", workloadSpec{replicas: 3}, fastTiming)
 	leader := s.startLeader()
 	s.c.advance(time.Minute)
 	s.rotate("2")

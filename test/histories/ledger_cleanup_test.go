@@ -1,7 +1,6 @@
 package histories
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -9,18 +8,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
-
-// expectLedgers ends the test unless the ledgers are of exactly these namespaces.
-func (c *cluster) expectLedgers(namespaces ...string) {
-	var found []string
-	for _, object := range c.objects.all("KickLedger") {
-		found = append(found, object.(*v1alpha1.KickLedger).SourceNamespace)
-	}
-	slices.Sort(found)
-	if found = slices.Compact(found); !slices.Equal(found, namespaces) {
-		c.t.Fatalf("%s\nthe ledgers are of %v, want %v", c.recentLog(), found, namespaces)
-	}
-}
 
 // withFailedCanaryInTeam1 lets the canary in team1 fail, while the scenario's workload in team2 waits.
 func withFailedCanaryInTeam1(t *testing.T) *scenario {
@@ -61,7 +48,7 @@ func TestTheFailureInADeletedNamespaceGoesWithItsLastFollower(t *testing.T) {
 
 func TestTheFailureInADeletedNamespaceStaysAfterAProceedUntilEachFollowerHasRestarted(t *testing.T) {
 	s, first := withCanaryNamespace(t, "team1")
-	paused := s.c.create(workloadKey{v1alpha1.Deployment, qualified("late", "team2")}, workloadSpec{replicas: 1}, fastTiming)
+	paused := s.c.create(v1alpha1.Deployment, qualified("late", "team2"), workloadSpec{replicas: 1}, fastTiming)
 	s.c.advance(time.Minute)
 	paused.updateSpec(func(spec *workloadSpec) { spec.paused = true })
 	first.timing.stuck = true

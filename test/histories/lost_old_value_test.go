@@ -2,31 +2,18 @@ package histories
 
 import (
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
-	"github.com/kick-dev/kick/internal/kubectl/scan"
-	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
-
-// scanAgainFor runs the scan of a retry, which has kept the state file.
-func (g *guide) scanAgainFor(oldValue string) error {
-	g.oldValueFile = oldValue
-	options := g.options()
-	options.Expected = nil
-	_, err := wait.Prepare(quietCtx, g.c.pluginSession(io.Discard), scan.Query{In: connection.SingleNamespace(namespace)}, options)
-	return err
-}
 
 // The first attempt leaves the old password in a URI. The retry has lost the old value, and takes the Secret's password instead.
 func TestTheScanOfARetryRefusesTheNewPasswordAsTheOldValue(t *testing.T) {
-	for name, beforeRetry := range map[string]func(*cluster){
-		"the same version": func(*cluster) {},
-		"a new annotation": func(c *cluster) { c.annotate(db, false) },
+	for name, beforeRetry := range map[string]func(*kickCluster){
+		"the same version": func(*kickCluster) {},
+		"a new annotation": func(c *kickCluster) { c.annotate(db, false) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)

@@ -3,21 +3,14 @@ package histories
 import (
 	"context"
 	"maps"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/utils/clock"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers"
-	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	sources "github.com/kick-dev/kick/internal/cluster/source"
@@ -36,7 +29,7 @@ var quietCtx = logr.NewContext(context.Background(), logr.Discard())
 
 // manager is one KICK process. It gives the real controllers what controller-runtime gives them: caches, watches and queues.
 type manager struct {
-	c         *cluster
+	c         *kickCluster
 	name      string
 	startedAt time.Time
 	stopped   bool
@@ -45,6 +38,8 @@ type manager struct {
 	lastEventAt map[string]time.Time
 	// missed holds the objects that were written while the watches are broken. It is nil while they work.
 	missed map[address]bool
+	// podWatches holds what the manager does when a Pod is gone.
+	podWatches map[*pod]func()
 	// skew is the error of the manager's wall clock. clock corrects it from the responses of the API server.
 	skew  time.Duration
 	clock *servertime.Clock
@@ -70,10 +65,11 @@ type manager struct {
 func (m *manager) String() string { return "manager " + m.name }
 
 // startManager starts a manager that believes it is the leader.
-func (c *cluster) startManager(latency, skew time.Duration) *manager {
+func (c *kickCluster) startManager(latency, skew time.Duration) *manager {
 	m := &manager{
-		c: c, name: c.id(), startedAt: c.now, latency: latency, skew: skew, lastEventAt: map[string]time.Time{},
+		c: c, name: c.nextID(), startedAt: c.now, latency: latency, skew: skew, lastEventAt: map[string]time.Time{},
 		cache: store{}, owners: maps.Clone(c.owners), due: map[string]func(){}, timers: map[string]time.Time{}, yield: make(chan struct{}),
+		podWatches: map[*pod]func(){},
 	}
 	c.logf("%s starts, latency %s, skew %s", m, latency, skew)
 	c.trace.delayed(latency)
@@ -113,50 +109,6 @@ func (m *manager) flush() {
 	}
 }
 
-// virtualClock shows the time of the model. Its timers panic, except AfterFunc: the controllers wait in their queues only.
-type virtualClock struct {
-	clock.Clock
-	now   func() time.Time
-	after func(time.Duration, func())
-}
-
-func (v virtualClock) AfterFunc(d time.Duration, do func()) clock.Timer {
-	timer := &virtualTimer{}
-	v.after(d, func() {
-		if !timer.stopped {
-			do()
-		}
-	})
-	return timer
-}
-
-type virtualTimer struct {
-	clock.Timer
-	stopped bool
-}
-
-func (t *virtualTimer) Stop() bool {
-	t.stopped = true
-	return true
-}
-
-// Now has nanoseconds, as a real clock does. They stay below the microsecond, which is the step of the model.
-func (v virtualClock) Now() time.Time {
-	now := v.now().Truncate(time.Microsecond)
-	return now.Add(time.Duration(now.Unix() % 1000))
-}
-
-func (v virtualClock) Since(t time.Time) time.Duration { return v.Now().Sub(t) }
-
-// RoundTrip responds with the Date header of the API server.
-func (c *cluster) RoundTrip(*http.Request) (*http.Response, error) {
-	return &http.Response{Header: http.Header{"Date": {c.now.Format(http.TimeFormat)}}}, nil
-}
-
-func (m *manager) syncClock() {
-	must(m.clock.Wrap(m.c).RoundTrip(nil)) //nolint:bodyclose // the answer has no body
-}
-
 // after runs an event later, unless the manager has stopped by then.
 func (m *manager) after(d time.Duration, do func()) {
 	m.c.after(d, func() {
@@ -164,51 +116,6 @@ func (m *manager) after(d time.Duration, do func()) {
 			do()
 		}
 	})
-}
-
-// deliverEvent delivers an event after the latency. The events of one watch keep their order.
-func (m *manager) deliverEvent(watch string, deliver func()) {
-	delay := max(m.latency, m.lastEventAt[watch].Sub(m.c.now))
-	m.lastEventAt[watch] = m.c.now.Add(delay)
-	m.after(delay, deliver)
-}
-
-// watch delivers a write to the cache and to the handlers. The object is nil if it was deleted.
-func (m *manager) watch(at address, object client.Object) {
-	if m.missed != nil {
-		m.missed[at] = true
-		return
-	}
-	m.deliverEvent(at.kind, func() {
-		before := m.cache[at]
-		if before == nil && object == nil {
-			return
-		}
-		delete(m.cache, at)
-		if object != nil {
-			m.cache[at] = slim(object)
-		}
-		m.changes.handle(at.kind, before, m.cache[at])
-		m.restarts.handle(at.kind, before, m.cache[at])
-	})
-}
-
-// slim returns what the cache keeps of an object.
-func slim(object client.Object) client.Object {
-	if r, is := object.(*workloads.Rollout); is {
-		return slimArgoRollout(r)
-	}
-	switch object.(type) {
-	case *corev1.Secret, *corev1.ConfigMap:
-		metadata := meta.AsPartialObjectMetadata(object)
-		metadata.APIVersion = "v1"
-		metadata.Kind = kindOf(object)
-		return metadata
-	case *v1alpha1.KickRequest:
-		return must(restarts.SlimRequest(object)).(client.Object)
-	default:
-		return must(workloads.Slim(object.DeepCopyObject())).(client.Object)
-	}
 }
 
 // queue makes a job due. Like the priority queue of controller-runtime, it cancels the timer of the job.
@@ -262,8 +169,7 @@ func runOnWorker(job func()) {
 // work runs the due jobs in random order. It has a goroutine of its own so that a request can stall.
 func (m *manager) work() {
 	for len(m.due) > 0 && !m.stopped {
-		m.c.reconciles++
-		if m.c.reconciles > maxReconciles {
+		if m.c.countReconcile() > maxReconciles {
 			if lag := m.c.lagOfLeaders(); lag > 0 { // Real API calls would have taken that time.
 				m.stall(lag)
 				continue
@@ -280,9 +186,19 @@ func (m *manager) work() {
 	m.yield <- struct{}{}
 }
 
+// countReconcile counts a job, and returns the number of jobs at this point in virtual time.
+func (c *kickCluster) countReconcile() int {
+	if !c.now.Equal(c.reconcilesAt) {
+		c.reconcilesAt = c.now
+		c.reconciles = 0
+	}
+	c.reconciles++
+	return c.reconciles
+}
+
 // lagOfLeaders is how long the watches of two leaders need to show the same cluster, zero for one leader. Until then, each leader may
 // correct the status that the other has written.
-func (c *cluster) lagOfLeaders() time.Duration {
+func (c *kickCluster) lagOfLeaders() time.Duration {
 	if len(c.managers) < 2 {
 		return 0
 	}

@@ -1,15 +1,16 @@
 package histories
 
 import (
-	"time"
+	"fmt"
+	"strings"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	workloads "github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/restartannotation"
 	"github.com/kick-dev/kick/test/histories/judge"
 )
+
+// This file has what users read in a KickRequest, and what they do to it.
 
 // requestManualRestart writes a manual restart into the request of the workload, as kubectl kick restart does.
 func (w *workload) requestManualRestart(manual v1alpha1.ManualRestart) {
@@ -36,30 +37,53 @@ func (w *workload) deleteRequest() {
 	w.c.deleteObject(requestAddress(w.key))
 }
 
-// redirect is kubectl rollout restart under guard: Redirect. The webhook refuses it until a manager has the key.
-func (w *workload) redirect() {
-	c := w.c
-	if len(c.managers) == 0 || len(c.managers[0].ledger.Key().Secret) == 0 {
-		return
-	}
-	c.logf("a restart of %s is redirected", w.key)
-	c.trace.act(w, judge.AskedForRestart)
-	manual := restartannotation.NewRedirect("bob", c.second().Format(time.RFC3339), c.now)
-	w.redirected = must(manual.Sign(c.managers[0].ledger.Key().Secret, w.uid))
-	w.store()
+// proceedAsFollower does what an administrator's kubectl kick proceed --override writes to a workload that waits for a trial.
+func (w *workload) proceedAsFollower() {
+	w.proceedWith(v1alpha1.Proceed{Override: true, ClusterOverride: true, AllNamespaces: true})
 }
 
-// moveRedirect stores one of the two patches by which a manager moves a redirected restart from a workload to its request.
-func (w writer) moveRedirect(object, patched client.Object) {
-	c := w.m.c
-	if r, is := patched.(*v1alpha1.KickRequest); is {
-		r.Generation++
-		w.save(r)
-	} else {
-		annotated, _ := workloads.Of(patched)
-		target := c.workloads[keyOf(annotated.Key)]
-		target.redirected = ""
-		target.store()
-	}
-	copyInto(object, c.objects[addressOf(object)])
+// proceedWith writes a decision to a workload that waits for a trial.
+func (w *workload) proceedWith(decision v1alpha1.Proceed) {
+	r := w.c.objects.request(w.key).DeepCopy()
+	r.Generation++
+	decision.Stamp = r.Status.Gate.Trial
+	decision.RequestedBy = "alice"
+	r.Spec.Proceed = &decision
+	w.c.put(r)
 }
+
+func (w *workload) proceed() {
+	r := w.c.objects.request(w.key).DeepCopy()
+	r.Generation++
+	r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.ID(), RequestedBy: "alice"}
+	r.Spec.Proceed.RequestedAt = new(metav1.NewMicroTime(w.c.now))
+	w.c.put(r)
+}
+
+// followAdvice deletes the Pods that the request asks a user to delete: all Pods under OnDelete, and a Pod that blocks the rollout.
+func (w *workload) followAdvice() {
+	r := w.c.objects.request(w.key)
+	if r == nil || r.Status.Phase == v1alpha1.PhaseSucceeded {
+		return
+	}
+	for _, p := range w.live() {
+		awaited := reasonOf(&r.Status) == v1alpha1.ReasonAwaitingManualReplacement
+		message := r.Status.Ready().Message
+		anyUnready := r.Status.Phase == v1alpha1.PhaseFailed && strings.Contains(message, "until you delete it")
+		named := anyUnready || strings.Contains(message, p.name)
+		blocks := !p.ready && named
+		if awaited || blocks {
+			p.evict()
+		}
+	}
+}
+
+func (c *cluster) describeRequest(w *workload) string {
+	r := c.objects.request(w.key)
+	if r == nil {
+		return "missing"
+	}
+	return fmt.Sprintf("%s/%s: %s", r.Status.Phase, reasonOf(&r.Status), r.Status.Ready().Message)
+}
+
+func reasonOf(s *v1alpha1.KickRequestStatus) string { return s.Ready().Reason }

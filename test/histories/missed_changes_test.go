@@ -193,7 +193,7 @@ func TestANewLeaderChecksThePodsThatAWorkloadHasAdopted(t *testing.T) {
 	m.stop()
 	previous := s.w
 	s.c.orphan(previous)
-	s.w = s.c.create(previous.key, previous.spec, fastTiming)
+	s.w = s.c.create(previous.key.kind, previous.key.name, previous.spec, fastTiming)
 	s.w.adoptPods(previous)
 	s.c.advance(time.Minute)
 	s.startLeader()
@@ -235,7 +235,7 @@ func TestAPodFromTheSecondOfAChangeIsRestartedAfterItsRequestAndLeaderAreGone(t 
 // Without a policy, KICK does not know that the timestamp of the change is that of a creation in the second of the Pod.
 func TestAnOnDeleteRestartKeepsWaitingWhenItsPolicyIsDeleted(t *testing.T) {
 	s := newScenario(t, v1alpha1.DaemonSet, 1)
-	s.w = s.c.create(workloadKey{v1alpha1.DaemonSet, "new"}, workloadSpec{replicas: 1, onDelete: true, extraSource: mail}, fastTiming)
+	s.w = s.c.create(v1alpha1.DaemonSet, "new", workloadSpec{replicas: 1, onDelete: true, extraSource: mail}, fastTiming)
 	s.c.advance(700 * time.Millisecond)
 	s.c.write(mail, map[string]string{"a": contentMark})
 	s.c.advance(5 * time.Second)

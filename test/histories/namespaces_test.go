@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	sources "github.com/kick-dev/kick/internal/cluster/source"
-
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -55,12 +53,6 @@ func (w *workload) layoutOf(id templateID) podLayout {
 		}
 	}
 	return s
-}
-
-// sourceKey returns KICK's name for a source of the model.
-func sourceKey(name sourceref.Source) sources.Key {
-	local, in := split(name.Name)
-	return sources.Key{Namespace: in, Source: sourceref.Source{Kind: name.Kind, Name: local}}
 }
 
 // deleteNamespace deletes a namespace with its workloads, sources and policies.

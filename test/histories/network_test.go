@@ -12,8 +12,20 @@ import (
 
 var errNetwork = errors.New("the connection was reset")
 
+// callFaults says which API calls of the managers fail.
+type callFaults struct {
+	// failOneIn is how seldom any call fails, zero for never.
+	failOneIn int
+	// deniesRestarts makes the API server deny the patch of a restart, and deniesLedger each write of a ledger.
+	deniesRestarts, deniesLedger bool
+	// losesRestarts makes the patch of a restart fail on its way, and losesSourceReads each read of a Secret.
+	losesRestarts, losesSourceReads bool
+	// losesRestartAnswers is true if restarts arrive, and their answers do not.
+	losesRestartAnswers bool
+}
+
 // overNetwork serves a call. One in failOneIn calls is lost, either on its way or with its answer.
-func (c *cluster) overNetwork(serve func() error) error {
+func (c *kickCluster) overNetwork(serve func() error) error {
 	if c.failOneIn == 0 || c.random.IntN(c.failOneIn) > 0 {
 		return serve()
 	}

@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/restartannotation"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -35,7 +34,7 @@ func (w *workload) object() client.Object {
 		CreationTimestamp: inSeconds(w.created),
 	}
 	if w.redirected != "" {
-		metav1.SetMetaDataAnnotation(&meta, restartannotation.RedirectKey, w.redirected)
+		metav1.SetMetaDataAnnotation(&meta, "kick.dev/redirected-restart", w.redirected)
 	}
 	if name := w.spec.extraSource; name != (sourceref.Source{}) {
 		metav1.SetMetaDataAnnotation(&meta, "kick.dev/extra-sources", strings.ToLower(string(name.Kind))+"/"+name.Name)

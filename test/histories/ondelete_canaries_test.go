@@ -12,7 +12,7 @@ import (
 // withOnDeleteCanary returns a scenario an hour after a change, whose canary waits for somebody to delete its Pods.
 func withOnDeleteCanary(t *testing.T, kind v1alpha1.WorkloadKind, replicas int32, soak time.Duration) (*scenario, *workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	canary := s.c.create(workloadKey{kind, "canary"}, workloadSpec{replicas: replicas, onDelete: true}, fastTiming)
+	canary := s.c.create(kind, "canary", workloadSpec{replicas: replicas, onDelete: true}, fastTiming)
 	canary.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
 	canary.store()
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {

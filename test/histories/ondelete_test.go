@@ -35,8 +35,7 @@ func (s *scenario) replaceOutdated() {
 	s.c.advance(time.Minute)
 	for _, p := range s.w.live() {
 		if p.outdated() {
-			s.w.deletePod(p)
-			s.w.resync()
+			p.evict()
 			s.c.advance(time.Minute)
 		}
 	}
@@ -106,7 +105,7 @@ func (s *scenario) advice() string { return s.answer().ToDo.String() }
 
 func (s *scenario) answer() explain.Answer {
 	cluster := s.c.pluginSession(io.Discard).Cluster
-	target := must(cluster.Workload(quietCtx, s.w.key.queueKey()))
+	target := must(cluster.Workload(quietCtx, queueKey(s.w.key)))
 	return explain.Of(must(must(inspect.New(quietCtx, cluster, namespace)).Gather(quietCtx, target))).Answer
 }
 

@@ -122,8 +122,7 @@ func TestAFailureEndsWhenNoStalePodIsLeft(t *testing.T) {
 		}
 		s.c.advance(5 * time.Minute)
 		s.expectPhase(v1alpha1.PhaseFailed)
-		s.w.deletePod(p)
-		s.w.resync()
+		p.evict()
 	}
 	s.c.advance(5 * time.Minute)
 	s.expectPhase(v1alpha1.PhaseNoLongerRequired)

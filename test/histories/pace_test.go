@@ -23,7 +23,7 @@ func forEachWaitForm(t *testing.T, run func(*scenario, waitCommand)) {
 			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Schedule = atNight })
 			s.startLeader()
 			s.c.advance(time.Minute)
-			run(s, map[string]waitCommand{"workload": s.w.waitForIt, "source": waitForDB}[name])
+			run(s, map[string]waitCommand{"workload": waitFor(s.w), "source": waitForDB}[name])
 		})
 	}
 }
@@ -91,7 +91,7 @@ func wideCanary(t *testing.T, kind v1alpha1.WorkloadKind, pods int32, deadline t
 	s.w.parallel = true
 	s.w.scaleTo(pods)
 	s.w.labelAsCanary()
-	s.c.create(workloadKey{v1alpha1.Deployment, "follower"}, workloadSpec{replicas: 1}, fastTiming)
+	s.c.create(v1alpha1.Deployment, "follower", workloadSpec{replicas: 1}, fastTiming)
 	s.c.advance(time.Hour)
 	s.w.timing.startup = 8 * time.Second
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {

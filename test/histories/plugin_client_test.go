@@ -10,7 +10,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -25,11 +24,24 @@ import (
 )
 
 // pluginSession connects the kubectl plugin to the model, as a user who may read everything.
-func (c *cluster) pluginSession(out io.Writer) *session.Session {
+func (c *kickCluster) pluginSession(out io.Writer) *session.Session {
+	return c.pluginSessionAs(role{}, out)
+}
+
+// role says what a user of the plugin may not read. The zero value is an administrator.
+type role struct {
+	// editor is true for a user with the role edit, who may read nothing in KICK's namespace.
+	editor bool
+	// withoutSecrets is true for a user who may not read Secrets. Together with editor, that is the role kick-restart.
+	withoutSecrets bool
+}
+
+// pluginSessionAs connects the kubectl plugin as a user with some role.
+func (c *kickCluster) pluginSessionAs(user role, out io.Writer) *session.Session {
 	return &session.Session{
 		Cluster: &connection.Cluster{
 			Config: &rest.Config{Host: "model.invalid", Transport: noFurtherAPIs{}, QPS: -1},
-			Client: pluginClient{c: c}, Namespace: namespace, KickNamespace: kickNamespace,
+			Client: pluginClient{c: c, role: user}, Namespace: namespace, KickNamespace: kickNamespace,
 			Clock: servertime.New(virtualClock{now: func() time.Time { return c.now }}),
 		},
 		Console: session.Console{IOStreams: genericiooptions.IOStreams{Out: out, ErrOut: out}},
@@ -43,8 +55,6 @@ func (noFurtherAPIs) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody}, nil
 }
 
-var errForbidden = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("the role edit does not allow that"))
-
 // GroupVersionKindFor fails, so that a wait opens no watch.
 func (pluginClient) GroupVersionKindFor(runtime.Object) (schema.GroupVersionKind, error) {
 	return schema.GroupVersionKind{}, errors.New("the simulated cluster has no watches for the plugin")
@@ -54,11 +64,8 @@ func (pluginClient) GroupVersionKindFor(runtime.Object) (schema.GroupVersionKind
 // panics, except for the question to the webhook.
 type pluginClient struct {
 	client.WithWatch
-	c *cluster
-	// editor is true for a user with the role edit, who may read nothing in KICK's namespace.
-	editor bool
-	// withoutSecrets is true for a user who may not read Secrets. Together with editor, that is the role kick-restart.
-	withoutSecrets bool
+	c *kickCluster
+	role
 	// afterPodList lets the cluster go on in the middle of a scan. It may be nil.
 	afterPodList func()
 }
@@ -118,34 +125,6 @@ func (p pluginClient) List(ctx context.Context, list client.ObjectList, options 
 	return meta.SetList(list, items)
 }
 
-// allIn returns the objects of a kind in one namespace, including the kinds that are rendered on demand.
-func (c *cluster) allIn(kind, in string) (found []client.Object) {
-	for _, object := range c.objects.all(kind) {
-		if object.GetNamespace() == in {
-			found = append(found, object)
-		}
-	}
-	for _, p := range c.jobs {
-		if kind == "Pod" && p.namespace == in {
-			found = append(found, p.object())
-		}
-	}
-	for _, w := range c.sortedWorkloads() {
-		switch {
-		case w.key.namespace() != in:
-		case kind == "Pod":
-			for _, pod := range w.listPods() {
-				found = append(found, pod.DeepCopy())
-			}
-		case kind == "ReplicaSet":
-			for _, set := range w.replicaSets() {
-				found = append(found, &set)
-			}
-		}
-	}
-	return found
-}
-
 func metadataOf(object client.Object) *metav1.PartialObjectMetadata {
 	metadata := meta.AsPartialObjectMetadata(object).DeepCopy()
 	metadata.Kind = kindOf(object)
@@ -153,7 +132,7 @@ func metadataOf(object client.Object) *metav1.PartialObjectMetadata {
 }
 
 // kickDeployment is the Deployment of KICK. It is ready while a manager runs.
-func (c *cluster) kickDeployment() *appsv1.Deployment {
+func (c *kickCluster) kickDeployment() *appsv1.Deployment {
 	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-1"}}}
 	d.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{fmt.Sprint("--follow-secrets=", !c.withoutSecrets)}}}
 	if len(c.managers) > 0 {

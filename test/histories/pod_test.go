@@ -29,8 +29,6 @@ type pod struct {
 	// A deleted Pod is terminating, and keeps running until it is gone.
 	deleted, gone bool
 	deletedAt     time.Time
-	// watches holds what each manager does when the Pod is gone.
-	watches map[*manager]func()
 	// readyAt is when ready last changed.
 	ready   bool
 	readyAt time.Time
@@ -112,8 +110,8 @@ func (p *pod) after(d time.Duration, do func()) {
 
 func (w *workload) createPod(r *revision, ordinal int) {
 	p := &pod{
-		w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, node: w.nodeFor(ordinal), created: w.c.now,
-		cached: map[sourceref.Source]content{}, watches: map[*manager]func(){},
+		w: w, name: w.key.name + "-" + w.c.nextID(), revision: r, ordinal: ordinal, node: w.nodeFor(ordinal), created: w.c.now,
+		cached: map[sourceref.Source]content{},
 	}
 	p.uid = types.UID(p.name)
 	if w.key.kind == v1alpha1.StatefulSet {
@@ -179,11 +177,7 @@ func (p *pod) remove() {
 	p.gone = true
 	w.pods = slices.DeleteFunc(w.pods, func(other *pod) bool { return other == p })
 	w.resync()
-	for _, m := range w.c.managers {
-		if gone := p.watches[m]; gone != nil {
-			m.deliverEvent("Pod", gone)
-		}
-	}
+	w.c.watcher.PodRemoved(p)
 }
 
 // outdated reports whether the current spec of the workload replaces the Pod. For a Rollout, only spec.restartAt counts.
@@ -256,4 +250,20 @@ func (p *pod) fail() {
 	p.deleted = true
 	p.revision.unreplaced = append(p.revision.unreplaced, p)
 	p.remove()
+}
+
+// finishTerminations removes the terminating Pods, as a node does that responds again.
+func (w *workload) finishTerminations() {
+	w.timing.stop = fastTiming.stop
+	for _, p := range slices.Clone(w.pods) {
+		if p.deleted {
+			p.remove()
+		}
+	}
+}
+
+// predates reports whether the Pod uses a source, and was not scheduled clearly after the last change of that source.
+func (p *pod) predates(name sourceref.Source) bool {
+	older := !p.scheduledAt.IsZero() && p.scheduledAt.Before(p.w.c.changedAt(name).Add(time.Second))
+	return older && slices.Contains(p.w.uses().sources(), name)
 }

@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/argo"
 )
 
 // listPods answers a list of Pods.
@@ -35,7 +34,7 @@ func (p *pod) object() corev1.Pod {
 		object.Labels = map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: strings.TrimPrefix(owner.Name, p.w.key.name+"-")}
 	}
 	if p.w.isArgoRollout() {
-		object.Labels[argo.HashLabel] = p.revision.name
+		object.Labels[rolloutHashLabel] = p.revision.name
 	}
 	if p.deleted {
 		end := inSeconds(p.deletedAt.Add(gracePeriod))

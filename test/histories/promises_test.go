@@ -21,36 +21,24 @@ func checkPromises(t *testing.T, hostile bool) {
 	excused := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		g := newGenerator(t, hostile)
-		t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
-			oneOf(t, "action", g.actions...)(t)()
-			g.c.advance(millis(t, "pause", 1, 7, 90, 450, 1300, 2500, 7000, 20000, 45000))
-		}})
-		g.end()
-		g.rotateAtRest()
-		namespaces := g.c.objects.all("Namespace") // The next step may delete one.
-		g.failCanaryAndProceed(t)
-		g.c.askJudge()
+		trace, results := g.play(t)
 		histories++
-		limited += min(g.trace.Limit, 1)
-		proceeds += len(g.trace.Proceeds)
-		wrecks += len(g.trace.GoodChanges)
-		restarts += len(g.trace.Patches)
-		for result, n := range g.waits {
+		limited += min(trace.Limit, 1)
+		proceeds += len(trace.Proceeds)
+		wrecks += len(trace.GoodChanges)
+		restarts += len(trace.Patches)
+		for result, n := range results {
 			waits[result] += n
 		}
-		due += len(g.trace.DueAttempts())
-		hazards += len(g.trace.Hazards)
-		unexcused := g.trace.Trace
+		due += len(trace.DueAttempts())
+		hazards += len(trace.Hazards)
+		unexcused := trace
 		unexcused.Hazards = nil
 		for _, broken := range unexcused.Broken() {
 			promise, _, _ := strings.Cut(broken, ":")
 			excused[promise]++
 		}
-		g.deleteAllNamespaces(t)
-		if oneIn(t, "a canary that never starts", 3) {
-			g.skipUnstartedCanary(t, namespaces)
-			g.c.askJudge()
-		}
+		g.playAftermath(t)
 	})
 	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)

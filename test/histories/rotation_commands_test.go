@@ -3,7 +3,6 @@ package histories
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,18 +17,32 @@ import (
 	"github.com/kick-dev/kick/test/histories/judge"
 )
 
+// passwordKey is the key of the Secret db that a rotation replaces.
+const passwordKey = "a"
+
+// rotation is a user who replaces a password in some namespaces, and asks the plugin whether the old one can be revoked.
+type rotation struct {
+	c          *kickCluster
+	namespaces []string
+	form       waitForm
+	editor     bool
+	// onImpatience is what the user does about a wait that takes long. It may be nil.
+	onImpatience func()
+
+	oldValue, newValue string
+	// oldValueFile is the content of --old-value-file, and stateFile the path of --state.
+	oldValueFile, stateFile string
+	// storedAt is the time of the first write of the new value.
+	storedAt time.Time
+	// checks are the times at which the last command has gone on waiting.
+	checks []time.Time
+}
+
 // waitForm stands for the arguments of a strict wait: a workload, secret/db, --expect, --changed-since, --old-value-file and --state.
 type waitForm struct{ forWorkload, forSecret, byValue, byTime, searches, withState bool }
 
-var waitForms = []waitForm{
-	{forWorkload: true},
-	{forSecret: true},
-	{forSecret: true, byTime: true},
-	{forSecret: true, byValue: true},
-	{forSecret: true, byValue: true, searches: true},
-	{searches: true},
-	printedPipeline, printedPipeline,
-}
+// printedPipeline is that of docs/rotation.md: scan, store the new value, and wait.
+var printedPipeline = waitForm{forSecret: true, byValue: true, searches: true, withState: true}
 
 // The user intervenes after patience, and gives up after waitTimeout.
 const patience, waitTimeout = 90 * time.Second, 15 * time.Minute
@@ -48,7 +61,7 @@ func (r *rotation) run(timeout time.Duration, do command) wait.Result {
 		return nil
 	}
 	r.checks = nil
-	intervene := sync.OnceFunc(func() { r.intervene(r.awaitedSources()) })
+	intervene := sync.OnceFunc(r.onImpatience)
 	options.Sleep = func(context.Context, time.Duration) bool {
 		r.checks = append(r.checks, r.c.now)
 		waited := r.c.now.Sub(options.StartedAt)
@@ -57,7 +70,7 @@ func (r *rotation) run(timeout time.Duration, do command) wait.Result {
 			giveUp()
 			return false
 		}
-		if waited > patience {
+		if waited > patience && r.onImpatience != nil {
 			intervene()
 		}
 		r.c.advance(time.Second + waited)
@@ -75,7 +88,7 @@ func (r *rotation) run(timeout time.Duration, do command) wait.Result {
 
 // session lets the cluster go on during a check too, unless the plugin reads several namespaces at the same time.
 func (r *rotation) session(out *strings.Builder) *session.Session {
-	user := pluginClient{c: r.c, editor: r.editor}
+	user := pluginClient{c: r.c, role: role{editor: r.editor}}
 	if len(r.namespaces) == 1 {
 		user.afterPodList = func() { r.c.advance(300 * time.Millisecond) }
 	}
@@ -100,21 +113,10 @@ func (r *rotation) options() wait.Options {
 	return options
 }
 
-// awaitedSources returns the sources whose older Pods block the wait.
-func (r *rotation) awaitedSources() []sourceref.Source {
-	if r.form.withState {
-		return slices.DeleteFunc(r.copiesOf(allSources...), r.isUnrelated)
-	}
-	if r.form.searches || r.form.forWorkload {
-		return r.copiesOf(allSources...)
-	}
-	return r.copiesOf(db)
-}
-
 func (r *rotation) waitForWorkload(w *workload) wait.Result {
 	startedAt := r.c.now
 	result := r.run(waitTimeout, func(ctx context.Context, s *session.Session, options wait.Options) error {
-		return wait.ForWorkloads(ctx, s, []workloads.Key{w.key.queueKey()}, connection.SingleNamespace(w.key.namespace()), options)
+		return wait.ForWorkloads(ctx, s, []workloads.Key{queueKey(w.key)}, connection.SingleNamespace(w.key.namespace()), options)
 	})
 	if t := r.c.trace; result == wait.Verified {
 		t.Deliveries = append(t.Deliveries, judge.Delivery{StartedAt: startedAt, At: r.c.now, Workload: t.stateOf(w)})
@@ -155,3 +157,25 @@ func namesOf(sources []sourceref.Source) (names []string) {
 	}
 	return names
 }
+
+func (r *rotation) set(name sourceref.Source, value string) {
+	r.c.write(name, r.contentWith(name, value))
+}
+
+func (r *rotation) contentWith(name sourceref.Source, value string) map[string]string {
+	data := r.c.previousContent(name, 0)
+	data[passwordKey] = value
+	return data
+}
+
+// copiesOf returns the sources of some names in all namespaces of the rotation.
+func (r *rotation) copiesOf(names ...sourceref.Source) (copies []sourceref.Source) {
+	for _, in := range r.namespaces {
+		for _, name := range names {
+			copies = append(copies, copyIn(in, name))
+		}
+	}
+	return copies
+}
+
+func uriWith(password string) string { return "postgres://shop:" + password + "@db" }

@@ -20,9 +20,6 @@ import (
 	"github.com/kick-dev/kick/test/histories/judge"
 )
 
-// printedPipeline is that of docs/rotation.md: scan, store the new value, and wait.
-var printedPipeline = waitForm{forSecret: true, byValue: true, searches: true, withState: true}
-
 // attempt is one run of the pipeline.
 type attempt struct {
 	timeout time.Duration
@@ -37,11 +34,11 @@ func drawAttempts(t *rapid.T) []attempt {
 }
 
 // runPipeline retries the pipeline with one state file. Before the last retries, the user intervenes and lets the rollouts finish.
-func (r *rotation) runPipeline() (result wait.Result) {
+func (r *drawnRotation) runPipeline() (result wait.Result) {
 	directory := must(os.MkdirTemp("", "kick-history-"))
 	defer func() { must(directory, os.RemoveAll(directory)) }()
 	r.stateFile = filepath.Join(directory, "rotation.json")
-	for _, a := range r.firstAttempts {
+	for _, a := range r.plan.firstAttempts {
 		if result = r.try(a); result == wait.Verified {
 			return result
 		}
@@ -49,25 +46,25 @@ func (r *rotation) runPipeline() (result wait.Result) {
 	for left := 3; left > 0 && result != wait.Verified; left-- {
 		r.finishPlan()
 		r.intervene(r.awaitedSources())
-		r.c.advance(5 * time.Minute)
+		r.g.c.advance(5 * time.Minute)
 		result = r.try(attempt{timeout: time.Minute})
 	}
 	return result
 }
 
 // try makes one attempt, and tells the judge about it unless the user or a stopped KICK may be the reason for a failure.
-func (r *rotation) try(a attempt) wait.Result {
+func (r *drawnRotation) try(a attempt) wait.Result {
 	r.oldValueFile = r.oldValue
 	if a.stillEncoded {
 		r.oldValueFile = base64.StdEncoding.EncodeToString([]byte(r.oldValue))
 	}
 	r.changeNeighbours()
-	t := r.c.trace
-	kickRuns := len(r.c.managers) > 0
-	noted := judge.Attempt{From: r.c.now, Related: namesOf(r.awaitedSources()), All: t.allWithJobs()}
+	t := r.g.c.trace
+	kickRuns := len(r.g.c.managers) > 0
+	noted := judge.Attempt{From: r.g.c.now, Related: namesOf(r.awaitedSources()), All: t.allWithJobs()}
 	result := r.runCommands(a.timeout)
 	noted.Rotation = r.asked()
-	noted.Until = r.c.now
+	noted.Until = r.g.c.now
 	if result == wait.Interrupted {
 		noted.Checks = r.checks
 	}
@@ -82,7 +79,7 @@ func (r *rotation) try(a attempt) wait.Result {
 	return result
 }
 
-func (r *rotation) runCommands(timeout time.Duration) wait.Result {
+func (r *drawnRotation) runCommands(timeout time.Duration) wait.Result {
 	result := r.run(time.Minute, func(ctx context.Context, s *session.Session, options wait.Options) error {
 		options.Expected = nil
 		options.Unrelated = []revocation.Pattern{must(revocation.ParsePattern("configmap/*"))}
@@ -100,18 +97,18 @@ func (r *rotation) runCommands(timeout time.Duration) wait.Result {
 
 // changeNeighbours makes the writes that must not block a rotation: new content in each unrelated ConfigMap, and new metadata on another
 // Secret, by the owner of its content.
-func (r *rotation) changeNeighbours() {
+func (r *drawnRotation) changeNeighbours() {
 	for _, name := range r.copiesOf(cfg) {
 		if r.isUnrelated(name) {
 			r.g.writeCleanly(name, func(data map[string]string) { maps.Copy(data, r.g.newContent("a")) })
 		}
 	}
-	if name := r.copiesOf(mail)[0]; name != r.secondPlace {
-		r.c.annotate(name, true)
+	if name := r.copiesOf(mail)[0]; name != r.plan.secondPlace {
+		r.g.c.annotate(name, true)
 	}
 }
 
 // isUnrelated reports whether --unrelated 'configmap/*' is true of a source.
-func (r *rotation) isUnrelated(name sourceref.Source) bool {
-	return name.Kind == v1alpha1.ConfigMap && name != r.secondPlace
+func (r *drawnRotation) isUnrelated(name sourceref.Source) bool {
+	return name.Kind == v1alpha1.ConfigMap && name != r.plan.secondPlace
 }

@@ -11,9 +11,6 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
 
-// passwordKey is the key of the Secret db that a rotation replaces.
-const passwordKey = "a"
-
 // mishap is what goes wrong with one copy of the Secret. The copy gets the new value in the end.
 type mishap string
 
@@ -47,34 +44,34 @@ type rotationPlan struct {
 	firstAttempts []attempt
 }
 
-// rotation is a user who replaces a password in some namespaces, and asks the plugin whether the old one can be revoked.
-type rotation struct {
-	rotationPlan
-	g                  *generator
-	c                  *cluster
-	startManager       func()
-	oldValue, newValue string
-	// oldValueFile is the content of --old-value-file, and stateFile the path of --state.
-	oldValueFile, stateFile string
-	// storedAt is the time of the first write of the new value, and lastEventAt that of the last thing that is planned.
-	storedAt, lastEventAt time.Time
-	// checks are the times at which the last command has gone on waiting.
-	checks []time.Time
+// drawnRotation is a rotation that follows a plan.
+type drawnRotation struct {
+	*rotation
+	plan         rotationPlan
+	g            *generator
+	startManager func()
+	// lastEventAt is the time of the last thing that is planned.
+	lastEventAt time.Time
 }
 
 // revoke rotates the password and runs a strict wait.
 func (g *generator) revoke(t *rapid.T) func() {
 	w := g.workload(t)
-	r := &rotation{rotationPlan: g.drawRotation(t, w.key.namespace()), g: g, c: g.c, startManager: g.startManager(t)}
+	plan := g.drawRotation(t, w.key.namespace())
+	r := &drawnRotation{plan: plan, g: g, startManager: g.startManager(t)}
+	r.rotation = &rotation{
+		c: g.c, namespaces: plan.namespaces, form: plan.form, editor: plan.editor,
+		onImpatience: func() { r.intervene(r.awaitedSources()) },
+	}
 	return func() {
-		g.c.logf("a rotation begins: %+v", r.rotationPlan)
+		g.c.logf("a rotation begins: %+v", plan)
 		r.chooseValues()
 		g.waits[r.perform(w)]++
 		r.finishPlan()
 	}
 }
 
-func (r *rotation) perform(w *workload) wait.Result {
+func (r *drawnRotation) perform(w *workload) wait.Result {
 	if r.form.withState {
 		return r.runPipeline()
 	}
@@ -115,7 +112,7 @@ func (g *generator) drawRotation(t *rapid.T, in string) rotationPlan {
 }
 
 // chooseValues takes the current password as the old value, and gives the Pods some time to read it from the second place.
-func (r *rotation) chooseValues() {
+func (r *drawnRotation) chooseValues() {
 	for _, name := range r.copiesOf(db) {
 		r.g.writeCleanly(name, r.g.repair)
 	}
@@ -128,24 +125,22 @@ func (r *rotation) chooseValues() {
 	r.g.spreadValues = append(r.g.spreadValues, r.oldValue)
 	r.oldValueFile = r.oldValue
 	r.newValue = r.g.newContent(passwordKey)[passwordKey]
-	if r.secondPlace.Name != "" {
+	if r.plan.secondPlace.Name != "" {
 		r.g.spreadValues = append(r.g.spreadValues, r.newValue)
-		r.g.writeCleanly(r.secondPlace, func(data map[string]string) { data[passwordKey] = uriWith(r.oldValue) })
-		r.c.advance(time.Minute)
+		r.g.writeCleanly(r.plan.secondPlace, func(data map[string]string) { data[passwordKey] = uriWith(r.oldValue) })
+		r.g.c.advance(time.Minute)
 	}
 }
 
-func uriWith(password string) string { return "postgres://shop:" + password + "@db" }
-
 // store writes the new value. Some of the writes happen only while the wait runs.
-func (r *rotation) store() {
-	r.c.advance(2 * time.Second)
-	r.storedAt = r.c.now
-	r.c.refusesLoginsUntil = r.c.now.Add(r.refusedFor)
-	if r.downtime > 0 {
-		for _, m := range slices.Clone(r.c.managers) {
+func (r *drawnRotation) store() {
+	r.g.c.advance(2 * time.Second)
+	r.storedAt = r.g.c.now
+	r.g.c.refusesLoginsUntil = r.g.c.now.Add(r.plan.refusedFor)
+	if r.plan.downtime > 0 {
+		for _, m := range slices.Clone(r.g.c.managers) {
 			m.stop()
-			r.after(r.downtime, r.startManager)
+			r.after(r.plan.downtime, r.startManager)
 		}
 	}
 	copies := r.copiesOf(db)
@@ -153,92 +148,72 @@ func (r *rotation) store() {
 	for _, name := range copies[1:] {
 		r.set(name, r.newValue)
 	}
-	if r.secondPlace.Name != "" {
-		r.after(r.secondPlaceLag, r.updateSecondPlace)
+	if r.plan.secondPlace.Name != "" {
+		r.after(r.plan.secondPlaceLag, r.updateSecondPlace)
 	}
-	r.c.advance(r.waitAfter)
+	r.g.c.advance(r.plan.waitAfter)
 }
 
-func (r *rotation) updateSecondPlace() {
-	data := r.contentWith(r.secondPlace, uriWith(r.newValue))
-	if r.removesKey {
+func (r *drawnRotation) updateSecondPlace() {
+	data := r.contentWith(r.plan.secondPlace, uriWith(r.newValue))
+	if r.plan.removesKey {
 		delete(data, passwordKey)
-		r.c.trace.hazard(r.secondPlace)
+		r.g.c.trace.hazard(r.plan.secondPlace)
 	}
-	r.c.write(r.secondPlace, data)
+	r.g.c.write(r.plan.secondPlace, data)
 }
 
-func (r *rotation) storeWithMishap(name sourceref.Source) {
+func (r *drawnRotation) storeWithMishap(name sourceref.Source) {
 	storeNew := func() { r.set(name, r.newValue) }
 	revertTo := func(value string) func() {
 		return func() {
 			r.set(name, value)
-			r.c.trace.hazard(name)
+			r.g.c.trace.hazard(name)
 		}
 	}
-	switch r.mishap {
+	switch r.plan.mishap {
 	case noMishap:
 		storeNew()
 	case laggingCopy:
-		r.after(r.mishapLasts, storeNew)
+		r.after(r.plan.mishapLasts, storeNew)
 	case wrongValue:
 		r.set(name, r.g.newContent(passwordKey)[passwordKey])
-		r.after(r.mishapLasts, storeNew)
+		r.after(r.plan.mishapLasts, storeNew)
 	case finalNewline:
 		r.set(name, r.newValue+"\n")
-		r.after(r.mishapLasts, storeNew)
+		r.after(r.plan.mishapLasts, storeNew)
 	case rollback:
 		storeNew()
-		r.after(r.mishapLasts, revertTo(r.oldValue))
-		r.after(2*r.mishapLasts, revertTo(r.newValue))
+		r.after(r.plan.mishapLasts, revertTo(r.oldValue))
+		r.after(2*r.plan.mishapLasts, revertTo(r.newValue))
 	case setBack:
 		applier := knownApplier
 		if r.form.withState { // A look before the change needs no list of writers.
 			applier = unknownApplier
 		}
-		r.c.writeAndSetBack(name, r.contentWith(name, r.newValue), applier)
+		r.g.c.writeAndSetBack(name, r.contentWith(name, r.newValue), applier)
 	}
 }
 
-func (r *rotation) set(name sourceref.Source, value string) {
-	r.c.write(name, r.contentWith(name, value))
-}
-
-func (r *rotation) contentWith(name sourceref.Source, value string) map[string]string {
-	data := r.c.previousContent(name, 0)
-	data[passwordKey] = value
-	return data
-}
-
-func (r *rotation) after(d time.Duration, do func()) {
-	r.lastEventAt = latest(r.lastEventAt, r.c.now.Add(d))
-	r.c.after(d, do)
+func (r *drawnRotation) after(d time.Duration, do func()) {
+	r.lastEventAt = latest(r.lastEventAt, r.g.c.now.Add(d))
+	r.g.c.after(d, do)
 }
 
 // finishPlan lets everything happen that is planned, so that no write shares its second with that of a later action.
-func (r *rotation) finishPlan() { r.c.advance(max(0, r.lastEventAt.Sub(r.c.now))) }
-
-// copiesOf returns the sources of some names in all namespaces of the rotation.
-func (r *rotation) copiesOf(names ...sourceref.Source) (copies []sourceref.Source) {
-	for _, in := range r.namespaces {
-		for _, name := range names {
-			copies = append(copies, copyIn(in, name))
-		}
-	}
-	return copies
-}
+func (r *drawnRotation) finishPlan() { r.g.c.advance(max(0, r.lastEventAt.Sub(r.g.c.now))) }
 
 // intervene is what the user does about a wait that does not end: fix what blocks the rollouts, and delete the Jobs and the Pods that are
 // not newer than some sources. The policies stay as they are.
-func (r *rotation) intervene(sources []sourceref.Source) {
-	r.c.logf("the user intervenes")
-	r.c.deniesRestarts = false
+func (r *drawnRotation) intervene(sources []sourceref.Source) {
+	r.g.c.logf("the user intervenes")
+	r.g.c.deniesRestarts = false
 	for _, name := range r.copiesOf(allSources...) {
 		r.g.writeCleanly(name, r.g.repair)
 	}
-	r.c.advance(tolerance)
-	r.c.jobs = slices.DeleteFunc(r.c.jobs, func(p *jobPod) bool { return slices.Contains(r.namespaces, p.namespace) })
-	for _, w := range r.c.sortedWorkloads() {
+	r.g.c.advance(tolerance)
+	r.g.c.deleteJobs(r.namespaces)
+	for _, w := range r.g.c.sortedWorkloads() {
 		if !slices.Contains(r.namespaces, w.key.namespace()) {
 			continue
 		}
@@ -247,16 +222,29 @@ func (r *rotation) intervene(sources []sourceref.Source) {
 		w.followAdvice()
 		for _, p := range w.live() {
 			if slices.ContainsFunc(sources, p.predates) {
-				w.deletePod(p)
-				w.resync()
+				p.evict()
 			}
 		}
 	}
 }
 
-// predates reports whether the Pod uses a source, and was not scheduled clearly after the last change of that source.
-func (p *pod) predates(name sourceref.Source) bool {
-	history := p.w.c.history[name]
-	older := !p.scheduledAt.IsZero() && p.scheduledAt.Before(history[len(history)-1].at.Add(time.Second))
-	return older && slices.Contains(p.w.uses().sources(), name)
+var waitForms = []waitForm{
+	{forWorkload: true},
+	{forSecret: true},
+	{forSecret: true, byTime: true},
+	{forSecret: true, byValue: true},
+	{forSecret: true, byValue: true, searches: true},
+	{searches: true},
+	printedPipeline, printedPipeline,
+}
+
+// awaitedSources returns the sources whose older Pods block the wait.
+func (r *drawnRotation) awaitedSources() []sourceref.Source {
+	if r.form.withState {
+		return slices.DeleteFunc(r.copiesOf(allSources...), r.isUnrelated)
+	}
+	if r.form.searches || r.form.forWorkload {
+		return r.copiesOf(allSources...)
+	}
+	return r.copiesOf(db)
 }

@@ -1,30 +1,57 @@
 package histories
 
 import (
+	"flag"
 	"fmt"
+	"os"
+	"runtime/debug"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/test/histories/judge"
 )
 
-// fastTiming lets every step of a Pod happen within two seconds.
-var fastTiming = timing{
-	controller: 20 * time.Millisecond, pull: 50 * time.Millisecond, initContainer: 400 * time.Millisecond, startup: time.Second,
-	schedule: 110 * time.Millisecond, refresh: time.Minute, stop: 700 * time.Millisecond,
+// defaults holds the defaults of rapid's flags. The seed is fixed, so only a change of the code can make a run fail.
+var defaults = map[string]string{"rapid.checks": "70", "rapid.steps": "180", "rapid.seed": "1", "rapid.nofailfile": "true"}
+
+var allHistories = flag.Bool("all-histories", false, "play all random histories of the fixed seed, instead of the first fifth")
+
+func usesDefaults() bool {
+	for name, value := range defaults {
+		if flag.Lookup(name).Value.String() != value {
+			return false
+		}
+	}
+	return true
 }
 
-var builtinKinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
+func TestMain(m *testing.M) {
+	for name, value := range defaults {
+		must(name, flag.Set(name, value))
+	}
+	flag.Parse()
+	switch {
+	case *allHistories, !usesDefaults():
+	case testing.Short():
+		must("rapid.checks", flag.Set("rapid.checks", "3"))
+	default:
+		must("rapid.checks", flag.Set("rapid.checks", "14"))
+	}
+	debug.SetGCPercent(800) // The heap is small, so the default collects all the time.
+	os.Exit(m.Run())
+}
 
 // scenario is a test with a fixed sequence of events. It starts with a workload of three replicas that reads the Secret db, under a policy
 // without restrictions.
 type scenario struct {
 	*testing.T
-	c *cluster
+	c *kickCluster
 	w *workload
 	// uncounted is the number of restarts that only set the scenario up.
 	uncounted int
@@ -34,7 +61,7 @@ func newScenario(t *testing.T, kind v1alpha1.WorkloadKind, seed uint64) *scenari
 	s := newEmptyScenario(t, seed)
 	s.c.write(db, map[string]string{"a": contentMark + "-1"})
 	s.c.advance(time.Minute)
-	s.w = s.c.create(workloadKey{kind, "web"}, workloadSpec{replicas: 3}, fastTiming)
+	s.w = s.c.create(kind, "web", workloadSpec{replicas: 3}, fastTiming)
 	s.c.advance(time.Minute)
 	s.c.editPolicy("all", func(*v1alpha1.KickPolicySpec) {})
 	return s
@@ -42,7 +69,7 @@ func newScenario(t *testing.T, kind v1alpha1.WorkloadKind, seed uint64) *scenari
 
 // newEmptyScenario has the judge check the scenario at its end. The judge learns of no policy, so the scenario itself checks those rules.
 func newEmptyScenario(t *testing.T, seed uint64) *scenario {
-	c := newCluster(t, seed)
+	c := newKickCluster(t, seed)
 	c.trace.Policies = []judge.Policy{{}}
 	askJudge := c.askJudge
 	t.Cleanup(func() {
@@ -93,18 +120,58 @@ func (s *scenario) expectFresh() {
 
 func (s *scenario) editPolicy(edit func(*v1alpha1.KickPolicySpec)) { s.c.editPolicy("all", edit) }
 
-func (c *cluster) describeRequest(w *workload) string {
-	r := c.objects.request(w.key)
-	if r == nil {
-		return "missing"
+func (s *scenario) expectRevocation(g *guide) {
+	s.Helper()
+	if !g.mayRevokeWithin(time.Hour) {
+		s.Fatalf("%s\nthe wait does not exit with 0", s.c.recentLog())
 	}
-	return fmt.Sprintf("%s/%s: %s", r.Status.Phase, reasonOf(&r.Status), r.Status.Ready().Message)
 }
 
-func reasonOf(s *v1alpha1.KickRequestStatus) string { return s.Ready().Reason }
+func (s *scenario) expectNoRevocation(g *guide, says string) {
+	s.Helper()
+	if g.mayRevokeWithin(time.Hour) || !strings.Contains(g.output.String(), says) {
+		s.Fatalf("%s\nthe wait should go on, and say %q", s.c.recentLog(), says)
+	}
+}
 
-// records returns the ledger as the API server stores it.
-func (c *cluster) records() facts.Records { return must(ledger.Read(quietCtx, c, kickNamespace, "")) }
+// scanBeforeRotation runs the first command of the pipeline of docs/rotation.md.
+func (s *scenario) scanBeforeRotation() *guide { return s.c.startGuide(s.TempDir()) }
 
-// defaultQuiet is the default of quietPeriod. The API server of the model applies no defaults.
-const defaultQuiet = 5 * time.Second
+// newScene has 25 workloads with five sources each, in three namespaces. They are so old that none has a KickRequest. The scenario's own
+// workload has many Pods, and has the canary api beside it.
+func newScene(t *testing.T, pods int32) (s *scenario, canary *workload) {
+	s = newEmptyScenario(t, 1)
+	add := func(kind v1alpha1.WorkloadKind, name, in string, replicas int32) *workload {
+		return s.c.create(kind, qualified(name, in), workloadSpec{replicas: replicas, id: templateID{layout: fiveSources}}, fastTiming)
+	}
+	for i, in := range []string{namespace, "billing", "search"} {
+		s.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
+		for _, source := range podLayouts[fiveSources].sources() {
+			s.c.write(copyIn(in, source), map[string]string{passwordKey: contentMark + "-of-" + source.String()})
+			s.c.advance(time.Minute)
+		}
+		for n := range []int{15, 4, 4}[i] {
+			add(builtinKinds[n%len(builtinKinds)], fmt.Sprintf("service-%c", 'a'+n), in, 2)
+		}
+	}
+	canary = add(v1alpha1.Deployment, "api", namespace, 2)
+	s.w = add(v1alpha1.Deployment, "web", namespace, pods)
+	s.c.advance(time.Hour)
+	s.setScenePolicy(func(*v1alpha1.ClusterKickPolicySpec) {})
+	s.startLeader()
+	s.c.advance(48 * time.Hour)
+	if requests := s.c.objects.all("KickRequest"); len(requests) > 0 {
+		t.Fatalf("%d requests are left", len(requests))
+	}
+	return s, canary
+}
+
+func (s *scenario) setScenePolicy(edit func(*v1alpha1.ClusterKickPolicySpec)) {
+	quiet := &v1alpha1.Duration{Duration: defaultQuiet}
+	spec := v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}, Restart: v1alpha1.Restart{QuietPeriod: quiet, MaxQuiet: quiet}}
+	edit(&spec)
+	s.c.setClusterPolicy("all", spec)
+	s.c.advance(time.Second)
+}
+
+var atNight = v1alpha1.Schedule{Windows: []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "2h"}}}

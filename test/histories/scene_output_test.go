@@ -47,7 +47,7 @@ func TestWhatThePluginPrintsOnAClusterOfRealSizeAndAge(t *testing.T) {
 					fmt.Fprintf(&transcript, "$ kubectl kick %s # with the role edit\n%s\n", command, seen)
 				}
 			}
-			for i, form := range []waitCommand{s.w.waitForIt, canary.waitForIt, waitForDB} {
+			for i, form := range []waitCommand{waitFor(s.w), waitFor(canary), waitForDB} {
 				output, _, err := admin.wait(form, 0)
 				if seen, _, editorErr := editor.wait(form, 0); seen != output || (err == nil) != (editorErr == nil) {
 					t.Errorf("an editor's wait says %s%v, want %s%v", seen, editorErr, output, err)
@@ -124,7 +124,7 @@ func TestACrashingDeployGetsItsPodNamedOnceAndNoAdviceToWait(t *testing.T) {
 	if advice := s.advice(); !strings.Contains(advice, "kubectl logs pod/"+pod) {
 		t.Errorf("explain advises: %s", advice)
 	}
-	if output, _, _ := (terminal{c: s.c}).wait(s.w.waitForIt, 0); strings.Count(output, pod) != 1 {
+	if output, _, _ := (terminal{c: s.c}).wait(waitFor(s.w), 0); strings.Count(output, pod) != 1 {
 		t.Errorf("wait says: %s", output)
 	}
 }

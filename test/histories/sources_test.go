@@ -57,6 +57,12 @@ func (c *cluster) previousContent(name sourceref.Source, changes int) map[string
 	return maps.Clone(history[max(0, len(history)-1-changes)].data)
 }
 
+// changedAt is when a source was last created or got new content.
+func (c *cluster) changedAt(name sourceref.Source) time.Time {
+	history := c.history[name]
+	return history[len(history)-1].at
+}
+
 // satisfies reports whether a container with this use can start.
 func (c content) satisfies(u use) bool {
 	if c.version < 0 {
@@ -73,7 +79,7 @@ func (c *cluster) write(name sourceref.Source, data map[string]string) {
 	}
 	current := c.sources[name]
 	if current == nil {
-		current = &source{uid: types.UID(c.id()), created: c.second(), labels: map[string]string{"tier": "db"}}
+		current = &source{uid: types.UID(c.nextID()), created: c.second(), labels: map[string]string{"tier": "db"}}
 		current.fieldManagers = newFieldManagers(c.second())
 		c.sources[name] = current
 	} else if maps.Equal(current.data, data) {

@@ -21,7 +21,7 @@ func crashingTenant(t *testing.T, limit int32, selector metav1.LabelSelector) *s
 	s.c.write(copyIn("tenant", db), map[string]string{"a": contentMark})
 	s.c.advance(time.Minute)
 	for i := range limit {
-		s.c.create(workloadKey{v1alpha1.Deployment, qualified(fmt.Sprint("web", i), "tenant")}, workloadSpec{replicas: 1}, fastTiming)
+		s.c.create(v1alpha1.Deployment, qualified(fmt.Sprint("web", i), "tenant"), workloadSpec{replicas: 1}, fastTiming)
 	}
 	s.c.editPolicy(qualified("all", "tenant"), func(*v1alpha1.KickPolicySpec) {})
 	s.c.setClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{NamespaceSelector: selector, Restart: v1alpha1.Restart{MaxConcurrent: &limit}})

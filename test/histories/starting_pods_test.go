@@ -93,7 +93,7 @@ func TestARestartSucceedsAlthoughSomePodIsAlwaysStarting(t *testing.T) {
 		return false
 	}}
 	var out strings.Builder
-	keys := []workloads.Key{s.w.key.queueKey()}
+	keys := []workloads.Key{queueKey(s.w.key)}
 	if err := wait.ForWorkloads(ctx, s.c.pluginSession(&out), keys, connection.SingleNamespace(namespace), options); err != nil {
 		t.Errorf("%s%v", &out, err)
 	}

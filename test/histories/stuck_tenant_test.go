@@ -18,7 +18,7 @@ func TestAStuckTenantDoesNotDelayOtherNamespaces(t *testing.T) {
 		s.c.write(tenantSecret, map[string]string{"a": contentMark})
 		for i := range limit {
 			s.c.advance(time.Minute)
-			w := s.c.create(workloadKey{builtinKinds[i%3], qualified(fmt.Sprint("web", i), "tenant")}, workloadSpec{replicas: 1}, fastTiming)
+			w := s.c.create(builtinKinds[i%3], qualified(fmt.Sprint("web", i), "tenant"), workloadSpec{replicas: 1}, fastTiming)
 			s.c.after(time.Minute, func() { w.timing.schedule = 1000 * time.Hour })
 		}
 		s.c.editPolicy(qualified("all", "tenant"), func(p *v1alpha1.KickPolicySpec) {

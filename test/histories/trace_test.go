@@ -105,8 +105,8 @@ func (t *tracer) act(w *workload, kind judge.ActKind) {
 	t.Acts = append(t.Acts, judge.Act{At: t.c.now, Workload: w.key.name, Kind: kind})
 }
 
-func (t *tracer) patched(m *manager, w *workload) {
-	t.c.logf("%s restarts %s", m, w.key)
+func (t *tracer) patched(by string, w *workload) {
+	t.c.logf("%s restarts %s", by, w.key)
 	if t.onPatch != nil {
 		t.onPatch(w)
 	}

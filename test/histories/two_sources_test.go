@@ -19,7 +19,7 @@ func withTwoSecrets(t *testing.T, templates ...templateID) (s *scenario, all []*
 	s.writeBothKeys(db, "1")
 	s.writeBothKeys(mail, "1")
 	for i, id := range templates {
-		s.w = s.c.create(workloadKey{v1alpha1.Deployment, string(rune('a' + i))}, workloadSpec{replicas: 1, id: id}, fastTiming)
+		s.w = s.c.create(v1alpha1.Deployment, string(rune('a'+i)), workloadSpec{replicas: 1, id: id}, fastTiming)
 		all = append(all, s.w)
 	}
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })

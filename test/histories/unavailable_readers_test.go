@@ -8,15 +8,11 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
-	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/wait"
 )
-
-func (w *workload) deployNextImage() { w.updateSpec(func(spec *workloadSpec) { spec.id.image++ }) }
 
 func TestNoRevocationAfterADeployHasBrokenTheOnlyPod(t *testing.T) {
 	for _, flaw := range []defect{crashes, staysNotReady} {
@@ -47,7 +43,7 @@ func TestARotationGoesOnWithoutAReaderThatIsScaledToZero(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	withoutNode := fastTiming
 	withoutNode.schedule = 24 * time.Hour
-	wreck := s.c.create(workloadKey{v1alpha1.Deployment, "wreck"}, workloadSpec{replicas: 1}, withoutNode)
+	wreck := s.c.create(v1alpha1.Deployment, "wreck", workloadSpec{replicas: 1}, withoutNode)
 	s.startLeader()
 	s.c.advance(time.Hour)
 	g := s.scanBeforeRotation()
@@ -66,7 +62,7 @@ func TestAWreckThatReadsAnotherKeyDoesNotBlockARotation(t *testing.T) {
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
 	s.c.write(cfg, map[string]string{"a": contentMark})
 	s.c.advance(time.Minute)
-	s.c.create(workloadKey{v1alpha1.Deployment, "wreck"}, workloadSpec{replicas: 1, id: templateID{layout: readsKeyA, imageCrashes: true}}, fastTiming)
+	s.c.create(v1alpha1.Deployment, "wreck", workloadSpec{replicas: 1, id: templateID{layout: readsKeyA, imageCrashes: true}}, fastTiming)
 	s.startLeader()
 	s.c.advance(time.Hour)
 	since := s.c.now
@@ -86,14 +82,6 @@ func TestAWreckThatReadsAnotherKeyDoesNotBlockARotation(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-}
-
-// waitStrictlyFor runs wait --strict for a workload, and gives up before the user would intervene.
-func (g *guide) waitStrictlyFor(w *workload) wait.Result {
-	return g.run(time.Minute, func(ctx context.Context, s *session.Session, options wait.Options) error {
-		options.Strict = true
-		return wait.ForWorkloads(ctx, s, []workloads.Key{w.key.queueKey()}, connection.SingleNamespace(namespace), options)
-	})
 }
 
 func TestNoRevocationWhileTheRetryOfAFailedRestartWaits(t *testing.T) {

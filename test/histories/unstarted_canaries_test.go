@@ -6,44 +6,16 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	canaries "github.com/kick-dev/kick/internal/core/canary"
 )
 
-func (w *workload) labelAsCanary() {
-	w.labels = labels.Merge(w.labels, labels.Set{v1alpha1.CanaryLabel: "true"})
-	w.store()
-}
-
-func (w *workload) pauseRollouts() { w.updateSpec(func(spec *workloadSpec) { spec.paused = true }) }
-
-// deployUnready deploys an image whose Pods never become ready. With a rolling update, old Pods keep serving.
-func (w *workload) deployUnready() {
-	w.timing.stuck = true
-	w.updateSpec(func(spec *workloadSpec) { spec.id.image += 2 })
-}
-
-// takeDown replaces all Pods by Pods that never become ready.
-func (w *workload) takeDown() {
-	w.timing.stuck = true
-	for _, p := range w.live() {
-		p.evict()
-	}
-}
-
-func (w *workload) deployAndGoDown() {
-	w.deployUnready()
-	w.c.advance(time.Second)
-	w.takeDown()
-}
-
 // withLabelledCanary has a quiet period, in which a deploy can bring a change before KICK does.
 func withLabelledCanary(t *testing.T, kind v1alpha1.WorkloadKind, spec workloadSpec) (*scenario, *workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	spec.replicas = 2
-	canary := s.c.create(workloadKey{kind, "canary"}, spec, fastTiming)
+	canary := s.c.create(kind, "canary", spec, fastTiming)
 	canary.labelAsCanary()
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 		p.Restart.Canary = 1
@@ -73,7 +45,7 @@ func TestALabelledCanaryWithOnDeleteGoesFirstWithoutAReadyPod(t *testing.T) {
 	}
 	t.Run("in another namespace", func(t *testing.T) {
 		s, first := withCopies(t, 1, defaultQuiet)
-		canary := s.c.create(workloadKey{v1alpha1.DaemonSet, qualified("agent", "team1")}, workloadSpec{replicas: 1, onDelete: true}, fastTiming)
+		canary := s.c.create(v1alpha1.DaemonSet, qualified("agent", "team1"), workloadSpec{replicas: 1, onDelete: true}, fastTiming)
 		canary.labelAsCanary()
 		s.c.advance(time.Minute)
 		canary.takeDown()
@@ -174,7 +146,7 @@ func TestSkippingACanaryOutlastsTheLeaderAndWhateverTheCanaryDoes(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, canary := withLabelledCanary(t, v1alpha1.Deployment, workloadSpec{})
-			late := s.c.create(workloadKey{v1alpha1.Deployment, "late"}, workloadSpec{replicas: 1}, fastTiming)
+			late := s.c.create(v1alpha1.Deployment, "late", workloadSpec{replicas: 1}, fastTiming)
 			s.c.advance(time.Minute)
 			late.pauseRollouts()
 			canary.pauseRollouts()
@@ -263,7 +235,7 @@ func TestTheLongSoakOfADeployedCanaryRaisesNoAlarmAndCanBeSkipped(t *testing.T) 
 
 func TestStalledFollowersChooseTheSafestCanaryOnceTheLabelIsGone(t *testing.T) {
 	s, canary := withLabelledCanary(t, v1alpha1.Deployment, workloadSpec{})
-	s.c.create(workloadKey{v1alpha1.Deployment, "api"}, workloadSpec{replicas: 3, recreate: true}, fastTiming)
+	s.c.create(v1alpha1.Deployment, "api", workloadSpec{replicas: 3, recreate: true}, fastTiming)
 	canary.pauseRollouts()
 	canary.takeDown()
 	s.c.advance(time.Minute)

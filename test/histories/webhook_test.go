@@ -43,7 +43,7 @@ func (p pluginClient) Patch(ctx context.Context, object client.Object, patch cli
 }
 
 // setUpSourcesWebhook wires the webhooks as the manager does. The webhook for sources reads no cache, so one serves for all managers.
-func (c *cluster) setUpSourcesWebhook() admission.Handler {
+func (c *kickCluster) setUpSourcesWebhook() admission.Handler {
 	metrics.Registry = prometheus.NewRegistry() // The metrics of the last history are still registered.
 	server := webhookServer{handlers: map[string]http.Handler{}}
 	webhooks.SetupWithManager(webhookHost{c: c, server: server}, webhooks.Options{
@@ -57,7 +57,7 @@ var scheme = connection.Scheme()
 // webhookHost is what the webhooks need of controller-runtime's manager.
 type webhookHost struct {
 	ctrl.Manager
-	c      *cluster
+	c      *kickCluster
 	server webhookServer
 }
 

@@ -117,7 +117,7 @@ func TestTheLabeledCanaryRestartsFirstWhenTheScopeWidens(t *testing.T) {
 	for seed := range uint64(8) {
 		s := newScenario(t, v1alpha1.Deployment, seed)
 		s.followKeys()
-		canary := s.c.create(workloadKey{v1alpha1.Deployment, "canary"}, workloadSpec{replicas: 1, id: templateID{layout: 1}}, fastTiming)
+		canary := s.c.create(v1alpha1.Deployment, "canary", workloadSpec{replicas: 1, id: templateID{layout: 1}}, fastTiming)
 		canary.labels[v1alpha1.CanaryLabel] = "true"
 		canary.store()
 		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })

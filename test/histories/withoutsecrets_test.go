@@ -1,22 +1,11 @@
 package histories
 
 import (
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
-
-// followSecrets upgrades KICK with another value of followSecrets.
-func (c *cluster) followSecrets(follow bool) {
-	for _, m := range slices.Clone(c.managers) {
-		m.stop()
-	}
-	c.withoutSecrets = !follow
-	c.logf("followSecrets is %t", follow)
-	c.startManager(0, 0)
-}
 
 func TestAWaitingChangeOfASecretSurvivesATimeWithoutSecrets(t *testing.T) {
 	forEachKind(t, func(s *scenario) {

@@ -104,7 +104,7 @@ func (w *workload) ensureRevision() *revision {
 		return nil
 	}
 	if found == nil {
-		found = &revision{name: w.key.name + "-" + w.c.id(), id: w.inTemplate(w.spec.id), template: w.template(), createdAt: w.c.now}
+		found = &revision{name: w.key.name + "-" + w.c.nextID(), id: w.inTemplate(w.spec.id), template: w.template(), createdAt: w.c.now}
 		w.revisions = append(w.revisions, found)
 		w.status.failedAt = time.Time{}
 	}

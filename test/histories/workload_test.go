@@ -2,13 +2,13 @@ package histories
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -21,12 +21,6 @@ type workloadKey struct {
 }
 
 func (k workloadKey) String() string { return string(k.kind) + "/" + k.name }
-
-func keyOf(key workloads.Key) workloadKey { return workloadKey{key.Kind, key.Name} }
-
-func (k workloadKey) queueKey() workloads.Key {
-	return workloads.Key{Namespace: k.namespace(), Kind: k.kind, Name: k.name}
-}
 
 // workload is a Deployment, StatefulSet, DaemonSet or Argo Rollout with everything that belongs to it.
 type workload struct {
@@ -83,23 +77,6 @@ type workloadSpec struct {
 	extraSource sourceref.Source
 }
 
-// timing says how long each step of a workload and its Pods takes.
-type timing struct {
-	// controller is the delay of the workload controller, pull the time for an image, and initContainer the run of an init container. startup
-	// is the time from start to readiness.
-	controller, pull, initContainer, startup time.Duration
-	// schedule is how long a Pod has no node. create is the time from resolving the environment to the start of the container.
-	schedule, create time.Duration
-	// postStart is how long a postStart hook runs, and kill the grace period of a hung container.
-	postStart, kill time.Duration
-	// refresh is the interval of the kubelet's periodic sync.
-	refresh time.Duration
-	// stop is how long a Pod takes to terminate. It exceeds the grace period on a node that does not respond.
-	stop time.Duration
-	// stuck keeps Pods from becoming ready.
-	stuck bool
-}
-
 // workloadStatus is what the workload controller has written last.
 type workloadStatus struct {
 	observedGeneration                   int64
@@ -130,9 +107,10 @@ type revision struct {
 }
 
 // create creates a workload.
-func (c *cluster) create(key workloadKey, spec workloadSpec, timing timing) *workload {
+func (c *cluster) create(kind v1alpha1.WorkloadKind, name string, spec workloadSpec, timing timing) *workload {
+	key := workloadKey{kind, name}
 	w := &workload{
-		c: c, key: key, uid: types.UID(c.id()), generation: 1, created: c.second(), labels: map[string]string{"app": "web"},
+		c: c, key: key, uid: types.UID(c.nextID()), generation: 1, created: c.second(), labels: map[string]string{"app": "web"},
 		spec: spec, timing: timing, nodes: map[int]*node{}, faulty: map[int]bool{}, fragile: fragileOrdinal(key.kind),
 	}
 	c.workloads[key] = w
@@ -197,6 +175,19 @@ func (w *workload) writeBack(manager, stamp string, replicas int32) {
 	})
 }
 
+// restart applies the patch by which a manager of KICK sets the restartedAt annotation.
+func (w *workload) restart(by, stamp string) {
+	w.c.trace.patched(by, w)
+	w.stampedAt = w.c.now
+	w.writeSpec(func(s *workloadSpec) { s.id.stamp = stamp })
+}
+
+// setRedirected sets the annotation of a redirected restart. The empty value removes it.
+func (w *workload) setRedirected(value string) {
+	w.redirected = value
+	w.store()
+}
+
 // writeSpec changes the spec as an API request does.
 func (w *workload) writeSpec(change func(*workloadSpec)) {
 	before := w.spec
@@ -235,3 +226,7 @@ func (w *workload) lackingSources() (lacking []sourceref.Source) {
 	}
 	return lacking
 }
+
+var builtinKinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
+
+var allKinds = append(slices.Clone(builtinKinds), v1alpha1.ArgoRollout)
