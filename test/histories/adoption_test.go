@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 func TestWorkloadAdoptedAfterAChangeIsNotItsCanary(t *testing.T) {
@@ -17,11 +18,11 @@ func TestWorkloadAdoptedAfterAChangeIsNotItsCanary(t *testing.T) {
 		p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Hour}
 	})
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.rotate("2")
-	s.c.advance(10 * time.Second)
-	s.c.create(v1alpha1.Deployment, "small", workloadSpec{replicas: 1}, fastTiming)
-	s.c.advance(time.Hour)
+	s.c.Advance(10 * time.Second)
+	s.c.Create(v1alpha1.Deployment, "small", simulator.WorkloadSpec{Replicas: 1}, simulator.FastTiming)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(1)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
@@ -31,16 +32,16 @@ func TestTrustKeepsAPendingRestart(t *testing.T) {
 		s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 			p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": app}
 		})
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 	}
-	deleteRequest := func(s *scenario) { s.w.deleteRequest() }
+	deleteRequest := func(s *scenario) { s.w.DeleteRequest() }
 	rotation := func(s *scenario) { s.rotate("2") }
-	creation := func(s *scenario) { s.c.write(mail, map[string]string{"a": contentMark}) }
+	creation := func(s *scenario) { s.c.Write(simulator.Mail, map[string]string{"a": simulator.ContentMark}) }
 	recreate := func(s *scenario) {
 		previous := s.w
-		s.c.orphan(previous)
-		s.w = s.c.create(previous.key.kind, previous.key.name, previous.spec, fastTiming)
-		s.w.adoptPods(previous)
+		s.c.Orphan(previous)
+		s.w = s.c.Create(previous.Key.Kind, previous.Key.Name, previous.Spec, simulator.FastTiming)
+		s.w.AdoptPods(previous)
 	}
 	for name, tc := range map[string]struct{ change, then func(*scenario) }{
 		"the workload is recreated around its Pods":      {rotation, recreate},
@@ -51,25 +52,25 @@ func TestTrustKeepsAPendingRestart(t *testing.T) {
 		for _, newLeader := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", new leader: ", newLeader), func(t *testing.T) {
 				s := newScenario(t, v1alpha1.StatefulSet, 1)
-				s.w.updateSpec(func(spec *workloadSpec) { spec.extraSource = mail })
+				s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ExtraSource = simulator.Mail })
 				s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 					p.Adoption = v1alpha1.AdoptionTrust
 					p.Suspend = true
 				})
 				m := s.startLeader()
-				s.c.advance(time.Minute)
+				s.c.Advance(time.Minute)
 				tc.change(s)
-				s.c.advance(10 * time.Minute)
+				s.c.Advance(10 * time.Minute)
 				if newLeader {
-					m.stop()
+					m.Stop()
 				}
 				tc.then(s)
-				s.c.advance(time.Minute)
+				s.c.Advance(time.Minute)
 				if newLeader {
 					s.startLeader()
 				}
 				s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
-				s.c.advance(time.Hour)
+				s.c.Advance(time.Hour)
 				s.expectRestarts(1)
 				s.expectFresh()
 			})
@@ -83,22 +84,22 @@ func TestARevertToTrustedContentIsCheckedAgainWithoutTrust(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
 			s.rotate("2")
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 				p.Adoption = v1alpha1.AdoptionTrust
 				p.Suspend = true
 			})
 			s.startLeader()
 			for _, value := range []string{"3", "2"} {
-				s.c.advance(time.Minute)
+				s.c.Advance(time.Minute)
 				s.rotate(value)
 			}
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.expectPhase(v1alpha1.PhaseNoLongerRequired)
-			s.c.trace.Successes = nil // They rest on the assumption that the user has chosen.
+			s.c.Trace.Successes = nil // They rest on the assumption that the user has chosen.
 			if withoutPolicy > 0 {
-				s.c.deletePolicy("all")
-				s.c.advance(withoutPolicy)
+				s.c.DeletePolicy("all")
+				s.c.Advance(withoutPolicy)
 			}
 			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { *p = v1alpha1.KickPolicySpec{} })
 			s.expectOneRestartFixes()

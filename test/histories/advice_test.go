@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // advice is a state of a request whose message tells the user what to do. endings_test.go has further messages about rollouts.
@@ -33,7 +34,7 @@ func runningRollout(t *testing.T) *scenario { return newArgoScenario(t).withLead
 
 func (s *scenario) withLeader() *scenario {
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	return s
 }
 
@@ -42,15 +43,15 @@ func (s *scenario) restoreSecret() { s.rotate("1") }
 func (s *scenario) fixSecret() { s.rotate("3") }
 
 func (s *scenario) askForOverride() {
-	s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice", Override: true})
+	s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice", Override: true})
 }
 
 func editingPolicy(edit func(*v1alpha1.KickPolicySpec)) func(*scenario) {
 	return func(s *scenario) { s.editPolicy(edit) }
 }
 
-func editingSpec(edit func(*workloadSpec)) func(*scenario) {
-	return func(s *scenario) { s.w.updateSpec(edit) }
+func editingSpec(edit func(*simulator.WorkloadSpec)) func(*scenario) {
+	return func(s *scenario) { s.w.UpdateSpec(edit) }
 }
 
 func settingWindow(window v1alpha1.Window) func(*scenario) {
@@ -64,28 +65,28 @@ var adviceAboutPoliciesAndSources = map[string]advice{
 	},
 	"the schedule never opens": {
 		cause:    rotateAfter(settingWindow(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "0 0 * * *", Duration: "24h"})),
-		remedies: remedies{"change the windows": settingWindow(denyWindow), "kubectl kick restart deployment/web -n shop --override": (*scenario).askForOverride},
+		remedies: remedies{"change the windows": settingWindow(simulator.DenyWindow), "kubectl kick restart deployment/web -n shop --override": (*scenario).askForOverride},
 	},
 	"a required Secret is emptied": {
-		cause: func(s *scenario) { s.c.write(db, map[string]string{}) },
+		cause: func(s *scenario) { s.c.Write(simulator.DB, map[string]string{}) },
 		remedies: remedies{
 			"add what is missing": (*scenario).fixSecret,
-			"mark the reference":  editingSpec(func(spec *workloadSpec) { spec.id.layout = layoutWithOptionalKey }),
+			"mark the reference":  editingSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = layoutWithOptionalKey }),
 		},
 	},
 	"an immutable Secret is recreated": {
 		start: func(t *testing.T) *scenario {
 			s := newScenario(t, v1alpha1.Deployment, 1)
-			s.c.immutable[db] = true
-			s.c.annotate(db, false)
+			s.c.Immutable[simulator.DB] = true
+			s.c.Annotate(simulator.DB, false)
 			return s.withLeader()
 		},
 		cause: func(s *scenario) { s.rotate("2") },
 		remedies: remedies{"create it under a new name": func(s *scenario) {
-			s.c.immutable[mail] = true
-			s.c.write(mail, s.c.content(db).data)
-			s.c.advance(2 * time.Second)
-			s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = layoutWithMail })
+			s.c.Immutable[simulator.Mail] = true
+			s.c.Write(simulator.Mail, s.c.Content(simulator.DB).Data)
+			s.c.Advance(2 * time.Second)
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = layoutWithMail })
 		}},
 	},
 	"the Pods write the Secret at startup": {
@@ -101,8 +102,8 @@ var adviceAboutPoliciesAndSources = map[string]advice{
 			"after a later change":          (*scenario).fixSecret,
 			"kubectl kick restart":          (*scenario).askForRestart,
 			"label it kick.dev/ignore=true": func(s *scenario) {
-				s.c.relabel(db, map[string]string{"kick.dev/ignore": "true"})
-				s.c.advance(time.Minute)
+				s.c.Relabel(simulator.DB, map[string]string{"kick.dev/ignore": "true"})
+				s.c.Advance(time.Minute)
 				s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 				s.deployImage(false) // KICK does not deliver the last write of an ignored Secret.
 			},
@@ -114,8 +115,8 @@ var adviceAboutPoliciesAndSources = map[string]advice{
 func (s *scenario) writeAtStartup() {
 	var last string
 	for range 900 {
-		s.c.advance(time.Second)
-		if stamp := s.w.spec.id.stamp; stamp != last {
+		s.c.Advance(time.Second)
+		if stamp := s.w.Spec.ID.Stamp; stamp != last {
 			last = stamp
 			s.rotate(stamp)
 		}
@@ -123,25 +124,25 @@ func (s *scenario) writeAtStartup() {
 }
 
 // upgradeChart runs helm upgrade with a new image and a new Secret. The migration runs after Helm has written the Secret.
-func (s *scenario) upgradeChart(migration job) {
-	next := s.c.chart.currentValues()
-	next.content[db] = map[string]string{"a": contentMark + "-2"}
-	next.templates[s.w] = templateID{image: 2}
-	s.c.chart.upgrade(upgrade{values: next, pre: migration})
+func (s *scenario) upgradeChart(migration simulator.Job) {
+	next := s.c.Chart.CurrentValues()
+	next.Content[simulator.DB] = map[string]string{"a": simulator.ContentMark + "-2"}
+	next.Templates[s.w] = simulator.TemplateID{Image: 2}
+	s.c.Chart.Upgrade(simulator.Upgrade{Values: next, Pre: migration})
 }
 
 func (s *scenario) promote() {
-	s.c.advance(time.Minute)
-	s.w.setReleasePhase(promoted)
+	s.c.Advance(time.Minute)
+	s.w.SetReleasePhase(simulator.Promoted)
 }
 
 func (s *scenario) releaseWithChange() {
 	s.deployImage(false)
-	s.c.write(db, map[string]string{"a": contentMark + "-2"})
-	s.c.advance(time.Minute)
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
+	s.c.Advance(time.Minute)
 }
 
-func (s *scenario) abort() { s.w.setReleasePhase(aborted) }
+func (s *scenario) abort() { s.w.SetReleasePhase(simulator.Aborted) }
 
 func (s *scenario) releaseAgain() {
 	s.deployImage(false)
@@ -150,33 +151,35 @@ func (s *scenario) releaseAgain() {
 
 func (s *scenario) releaseWithoutImage() {
 	s.deployImage(true)
-	s.c.write(db, map[string]string{"a": contentMark + "-2"})
-	s.c.advance(20 * time.Minute)
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
+	s.c.Advance(20 * time.Minute)
 }
 
 // changeAfterUnreadyRelease starts a release whose first Pod never becomes ready. A change within the quiet period is part of the release.
 func changeAfterUnreadyRelease(delay time.Duration) func(*scenario) {
 	return func(s *scenario) {
-		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet} })
-		s.w.timing.startup = 1000 * time.Hour
+		s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+			p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: simulator.DefaultQuiet}
+		})
+		s.w.Timing.Startup = 1000 * time.Hour
 		s.deployImage(false)
-		s.c.advance(delay)
+		s.c.Advance(delay)
 		s.rotate("2")
-		s.c.advance(20 * time.Minute)
-		s.w.timing.startup = time.Second
+		s.c.Advance(20 * time.Minute)
+		s.w.Timing.Startup = time.Second
 	}
 }
 
 var adviceAboutReleases = map[string]advice{
 	"a Helm upgrade has failed": {
 		cause: func(s *scenario) {
-			s.c.write(cfg, map[string]string{"a": contentMark})
-			s.c.installChart(map[sourceref.Source]bool{db: true}, s.w)
-			s.c.advance(time.Minute)
-			s.upgradeChart(job{duration: 10 * time.Second, fails: true})
+			s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
+			s.c.InstallChart(map[sourceref.Source]bool{simulator.DB: true}, s.w)
+			s.c.Advance(time.Minute)
+			s.upgradeChart(simulator.Job{Duration: 10 * time.Second, Fails: true})
 		},
 		remedies: remedies{
-			"release again":        func(s *scenario) { s.upgradeChart(job{duration: 10 * time.Second}) },
+			"release again":        func(s *scenario) { s.upgradeChart(simulator.Job{Duration: 10 * time.Second}) },
 			"restore the Secret":   (*scenario).restoreSecret,
 			"kubectl kick restart": (*scenario).askForRestart,
 		},
@@ -215,27 +218,27 @@ var adviceAboutReleases = map[string]advice{
 		cause: func(s *scenario) {
 			s.releaseWithoutImage()
 			s.askForRestart()
-			s.c.advance(time.Minute)
-			s.w.followAdvice() // The next Pod has no image either.
-			s.c.advance(20 * time.Minute)
+			s.c.Advance(time.Minute)
+			s.w.FollowAdvice() // The next Pod has no image either.
+			s.c.Advance(20 * time.Minute)
 		},
 		remedies: remedies{"abort the release": (*scenario).abort},
 	},
 	"a stale Pod blocks the release of its change": {
 		start: runningRollout, cause: changeAfterUnreadyRelease(0),
 		remedies: remedies{"kubectl delete pod/web-": func(s *scenario) {
-			s.w.followAdvice()
+			s.w.FollowAdvice()
 			s.promote()
 		}},
 	},
 	"an unready Pod blocks the evictions": {
 		start: runningRollout, cause: changeAfterUnreadyRelease(time.Minute),
-		remedies: remedies{"delete the Pods that do not recover": func(s *scenario) { s.w.followAdvice() }},
+		remedies: remedies{"delete the Pods that do not recover": func(s *scenario) { s.w.FollowAdvice() }},
 	},
 	"a Rollout has one Pod": {
-		start: runningRollout, cause: rotateAfter(editingSpec(func(spec *workloadSpec) { spec.replicas = 1 })),
+		start: runningRollout, cause: rotateAfter(editingSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 1 })),
 		remedies: remedies{
-			"add replicas":             editingSpec(func(spec *workloadSpec) { spec.replicas = 2 }),
+			"add replicas":             editingSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 2 }),
 			"restart.downtime: Accept": editingPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Downtime = v1alpha1.DowntimeAccept }),
 		},
 	},
@@ -247,20 +250,20 @@ func behindCanary(t *testing.T) *scenario {
 }
 
 // canary returns the canary of behindCanary.
-func (s *scenario) canary() *workload {
-	return s.c.workloads[workloadKey{v1alpha1.Deployment, "small"}]
+func (s *scenario) canary() *simulator.Workload {
+	return s.c.Workloads[simulator.WorkloadKey{Kind: v1alpha1.Deployment, Name: "small"}]
 }
 
 func (s *scenario) failCanary() {
-	s.canary().timing.stuck = true
+	s.canary().Timing.Stuck = true
 	s.changeKey("a")
 }
 
 func (s *scenario) fixCanary() {
-	s.canary().timing.stuck = false
-	s.canary().updateSpec(func(spec *workloadSpec) {
-		spec.id.image += 2
-		spec.replicas = 1
+	s.canary().Timing.Stuck = false
+	s.canary().UpdateSpec(func(spec *simulator.WorkloadSpec) {
+		spec.ID.Image += 2
+		spec.Replicas = 1
 	})
 }
 
@@ -273,64 +276,64 @@ func onDeleteCanary(t *testing.T) *scenario {
 
 var adviceAboutCanaries = map[string]advice{
 	"the canary crashes": {
-		start: behindCanary, cause: func(s *scenario) { s.rotate("2" + string(crashes)) },
+		start: behindCanary, cause: func(s *scenario) { s.rotate("2" + string(simulator.Crashes)) },
 		remedies: remedies{"fix secret/db if it is the cause": (*scenario).fixSecret},
 	},
 	"the canary has failed": {
 		start: behindCanary, cause: (*scenario).failCanary,
 		remedies: remedies{
 			"or the canary": (*scenario).fixCanary,
-			"kubectl kick proceed deployment/small -n shop": func(s *scenario) { s.canary().proceed() },
+			"kubectl kick proceed deployment/small -n shop": func(s *scenario) { s.canary().Proceed() },
 		},
 	},
 	"the failed canary has no request": {
 		start: behindCanary,
 		cause: func(s *scenario) {
 			s.failCanary()
-			s.canary().updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
-			s.c.advance(time.Minute)
-			s.canary().deleteRequest()
-			s.c.advance(10 * time.Minute)
+			s.canary().UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 0 })
+			s.c.Advance(time.Minute)
+			s.canary().DeleteRequest()
+			s.c.Advance(10 * time.Minute)
 		},
 		remedies: remedies{
 			"is blocked; fix the change":                  (*scenario).fixSecret,
 			"or the canary":                               (*scenario).fixCanary,
-			"kubectl kick proceed deployment/web -n shop": func(s *scenario) { s.w.proceedWith(v1alpha1.Proceed{}) },
+			"kubectl kick proceed deployment/web -n shop": func(s *scenario) { s.w.ProceedWith(v1alpha1.Proceed{}) },
 		},
 	},
 	"only the canary's copy is fixed": {
 		start: func(t *testing.T) *scenario {
-			s, first := withCopies(t, 1, defaultQuiet)
-			s.copyTo("2"+string(staysNotReady), "2", first)
-			s.copyTo("2"+string(staysNotReady), "2", s.w)
+			s, first := withCopies(t, 1, simulator.DefaultQuiet)
+			s.copyTo("2"+string(simulator.StaysNotReady), "2", first)
+			s.copyTo("2"+string(simulator.StaysNotReady), "2", s.w)
 			s.copyTo("3", "3", first)
 			return s
 		},
-		cause:    func(s *scenario) { s.c.advance(time.Hour) },
+		cause:    func(s *scenario) { s.c.Advance(time.Hour) },
 		remedies: remedies{"update this copy too": func(s *scenario) { s.copyTo("3", "3", s.w) }},
 	},
 	"the old Pod of a canary with OnDelete never terminates": {
 		start: onDeleteCanary,
 		cause: func(s *scenario) {
-			s.w.timing.stop = 1000 * time.Hour
-			s.w.followAdvice()
-			s.c.advance(time.Hour)
+			s.w.Timing.Stop = 1000 * time.Hour
+			s.w.FollowAdvice()
+			s.c.Advance(time.Hour)
 		},
-		remedies: remedies{"check the Pod's node and finalizers": func(s *scenario) { s.w.finishTerminations() }},
+		remedies: remedies{"check the Pod's node and finalizers": func(s *scenario) { s.w.FinishTerminations() }},
 	},
 }
 
 // removeEveryRestart is a tool that resets the workload, until the user stops the tool after an hour.
 func (s *scenario) removeEveryRestart() {
-	s.w.timing.startup = time.Minute
-	s.w.timing.controller = 900 * time.Millisecond
+	s.w.Timing.Startup = time.Minute
+	s.w.Timing.Controller = 900 * time.Millisecond
 	s.rotate("2")
 	s.revertAtOnce()
 }
 
 var adviceAboutRestarts = map[string]advice{
 	"the new Pods crash": {
-		cause:    func(s *scenario) { s.rotate("2" + string(crashes)) },
+		cause:    func(s *scenario) { s.rotate("2" + string(simulator.Crashes)) },
 		remedies: remedies{"fix the Secret or ConfigMap": (*scenario).fixSecret},
 	},
 	"a tool has removed the annotation too often": {
@@ -340,8 +343,8 @@ var adviceAboutRestarts = map[string]advice{
 	"a tool has removed spec.restartAt too often": {
 		start: runningRollout,
 		cause: func(s *scenario) {
-			s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 7 }) // Each attempt may evict one Pod.
-			s.c.advance(time.Minute)
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 7 }) // Each attempt may evict one Pod.
+			s.c.Advance(time.Minute)
 			s.removeEveryRestart()
 		},
 		remedies: remedies{"kubectl kick restart": (*scenario).askForRestart},
@@ -365,15 +368,15 @@ func (a advice) follow(t *testing.T, words string) {
 	}
 	s := a.start(t)
 	a.cause(s)
-	s.c.advance(2 * time.Minute)
-	if message := s.c.describeRequest(s.w); !strings.Contains(message, words) {
+	s.c.Advance(2 * time.Minute)
+	if message := s.c.DescribeRequest(s.w); !strings.Contains(message, words) {
 		t.Fatalf("the request is %s", message)
 	}
 	a.remedies[words](s)
-	s.c.advance(20 * time.Minute)
+	s.c.Advance(20 * time.Minute)
 	s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
 	s.expectFresh()
-	if message := s.c.describeRequest(s.w); strings.Contains(message, words) {
+	if message := s.c.DescribeRequest(s.w); strings.Contains(message, words) {
 		t.Errorf("the request is still %s", message)
 	}
 }

@@ -5,48 +5,49 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 func newArgoScenario(t *testing.T) *scenario {
 	s := newScenario(t, v1alpha1.ArgoRollout, 1)
-	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Kinds = allKinds })
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Kinds = simulator.AllKinds })
 	return s
 }
 
 // The canary reads only the ConfigMap, and the stable Pods only the Secret.
 func TestAPausedReleaseIsRestartedForTheSourcesOfBothRevisions(t *testing.T) {
 	s := newArgoScenario(t)
-	s.c.write(cfg, map[string]string{"a": contentMark})
-	s.c.advance(time.Minute)
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
+	s.c.Advance(time.Minute)
 	s.startLeader()
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 6 })
-	s.c.advance(time.Minute)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = 6 })
+	s.c.Advance(time.Minute)
 	s.rotate("2")
-	s.c.advance(time.Minute)
-	s.c.write(cfg, map[string]string{"a": contentMark + "-2"})
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark + "-2"})
+	s.c.Advance(time.Minute)
 	s.expectRestarts(2)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 	s.expectFresh()
-	if len(s.w.activeRevisions()) != 2 || s.w.argo.phase != pausedAtCanary {
-		t.Errorf("the release is %s, with %d revisions", s.w.argo.phase, len(s.w.activeRevisions()))
+	if len(s.w.ActiveRevisions()) != 2 || s.w.Argo.Phase != simulator.PausedAtCanary {
+		t.Errorf("the release is %s, with %d revisions", s.w.Argo.Phase, len(s.w.ActiveRevisions()))
 	}
 }
 
 func TestScheduledRestartDoesNotHideAStaleArgoRollout(t *testing.T) {
 	s := newArgoScenario(t)
-	s.c.create(v1alpha1.Deployment, "neighbour", workloadSpec{}, fastTiming) // KICK reads the Secret for this Deployment.
-	s.w.labels = nil
+	s.c.Create(v1alpha1.Deployment, "neighbour", simulator.WorkloadSpec{}, simulator.FastTiming) // KICK reads the Secret for this Deployment.
+	s.w.Labels = nil
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 		p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": "web"}
 	})
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "2100-01-01T00:00:00Z" })
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Stamp = "2100-01-01T00:00:00Z" })
 	s.startLeader()
 	s.rotate("2")
-	s.c.advance(time.Minute)
-	s.w.labels = map[string]string{"app": "web"}
-	s.w.store()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
+	s.w.Labels = map[string]string{"app": "web"}
+	s.w.Store()
+	s.c.Advance(time.Minute)
 	s.expectRestarts(1)
 	s.expectFresh()
 }
@@ -55,18 +56,18 @@ func TestScheduledRestartDoesNotHideAStaleArgoRollout(t *testing.T) {
 func TestSecondRestartOfAnArgoRolloutWaitsForItsRelease(t *testing.T) {
 	s := newArgoScenario(t)
 	s.startLeader()
-	s.w.timing.stop = 25 * time.Second
+	s.w.Timing.Stop = 25 * time.Second
 	s.rotate("2")
-	s.c.advance(10 * time.Second)
-	s.w.timing.controller = 5 * time.Second
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.image++ })
+	s.c.Advance(10 * time.Second)
+	s.w.Timing.Controller = 5 * time.Second
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Image++ })
 	s.rotate("3")
-	s.c.advance(time.Second)
+	s.c.Advance(time.Second)
 	s.expectPhase(v1alpha1.PhaseWaitingForRollout)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseWaitingForGate)
-	s.w.setReleasePhase(promoted)
-	s.c.advance(time.Hour)
+	s.w.SetReleasePhase(simulator.Promoted)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(1)
 	s.expectFresh()
 }
@@ -76,11 +77,11 @@ func TestAChangeThatHasLongWaitedIsNotLeftToARelease(t *testing.T) {
 	s.startLeader()
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true })
 	s.rotate("2")
-	s.c.advance(time.Hour)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.image++ })
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Hour)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Image++ })
+	s.c.Advance(time.Minute)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.expectRestarts(1)
 	s.expectFresh()
 }
@@ -89,13 +90,13 @@ func TestAChangeThatHasLongWaitedIsNotLeftToARelease(t *testing.T) {
 func TestEachEvictionCountsAsProgress(t *testing.T) {
 	s := newArgoScenario(t)
 	s.startLeader()
-	s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 5 })
-	s.c.advance(time.Minute)
-	s.w.timing.startup = 10 * time.Minute
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 5 })
+	s.c.Advance(time.Minute)
+	s.w.Timing.Startup = 10 * time.Minute
 	s.rotate("2")
-	s.c.advance(45 * time.Minute)
+	s.c.Advance(45 * time.Minute)
 	s.expectPhase(v1alpha1.PhaseExecuting)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
@@ -103,18 +104,20 @@ func TestEachEvictionCountsAsProgress(t *testing.T) {
 func TestStablePodsFromTheFirstSecondsOfAReleaseStay(t *testing.T) {
 	s := newArgoScenario(t)
 	s.startLeader()
-	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet} })
-	s.c.advance(time.Minute)
-	stable := s.w.live()
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+		p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: simulator.DefaultQuiet}
+	})
+	s.c.Advance(time.Minute)
+	stable := s.w.Live()
 	s.deployImage(false)
-	s.c.advance(time.Second)
+	s.c.Advance(time.Second)
 	for _, p := range stable {
-		s.w.deletePod(p)
+		s.w.DeletePod(p)
 	}
-	s.w.resync()
-	s.c.advance(time.Second)
+	s.w.Resync()
+	s.c.Advance(time.Second)
 	s.rotate("2")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(0)
 	s.expectPhase(v1alpha1.PhaseWaitingForGate)
 }

@@ -8,21 +8,22 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 func (s *scenario) expectStalled(reason, text string) {
 	s.Helper()
-	status := &s.c.objects.request(s.w.key).Status
+	status := &s.c.Objects.Request(s.w.Key).Status
 	stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
-	if !stalled || reasonOf(status) != reason || !strings.Contains(status.Ready().Message, text) {
-		s.Fatalf("%s\nthe request is %s, want it stalled with %s and %q", s.c.recentLog(), s.c.describeRequest(s.w), reason, text)
+	if !stalled || simulator.ReasonOf(status) != reason || !strings.Contains(status.Ready().Message, text) {
+		s.Fatalf("%s\nthe request is %s, want it stalled with %s and %q", s.c.RecentLog(), s.c.DescribeRequest(s.w), reason, text)
 	}
 }
 
 func (s *scenario) deployImage(missing bool) {
-	s.w.updateSpec(func(spec *workloadSpec) {
-		spec.id.image += 2
-		spec.id.imageMissing = missing
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) {
+		spec.ID.Image += 2
+		spec.ID.ImageMissing = missing
 	})
 }
 
@@ -31,15 +32,15 @@ func TestFixThatTheControllerCannotDeliverNamesThePodToDelete(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s.T = t
 			s.startLeader()
-			s.rotate("2" + string(staysNotReady))
-			s.c.advance(30 * time.Second)
+			s.rotate("2" + string(simulator.StaysNotReady))
+			s.c.Advance(30 * time.Second)
 			s.rotate("3")
-			s.c.advance(3 * time.Minute)
-			live := s.w.live()
+			s.c.Advance(3 * time.Minute)
+			live := s.w.Live()
 			broken := live[len(live)-1]
-			s.expectStalled(v1alpha1.ReasonRolloutBlocked, broken.name)
-			s.w.deletePod(broken)
-			s.c.advance(3 * time.Minute)
+			s.expectStalled(v1alpha1.ReasonRolloutBlocked, broken.Name)
+			s.w.DeletePod(broken)
+			s.c.Advance(3 * time.Minute)
 			s.expectPhase(v1alpha1.PhaseSucceeded)
 			s.expectFresh()
 		})
@@ -51,17 +52,17 @@ func TestAMissingImageStallsTheChangeThatCameWithIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
 			s.startLeader()
-			s.c.advance(time.Minute)
-			s.w.timing.startup = 10 * time.Second
+			s.c.Advance(time.Minute)
+			s.w.Timing.Startup = 10 * time.Second
 			s.rotate("2")
 			if after > 0 {
-				s.c.advance(after)
+				s.c.Advance(after)
 			}
 			s.deployImage(true)
-			s.c.advance(2 * time.Minute)
+			s.c.Advance(2 * time.Minute)
 			s.expectStalled(v1alpha1.ReasonRolloutBlocked, "ImagePullBackOff")
 			s.deployImage(false)
-			s.c.advance(2 * time.Minute)
+			s.c.Advance(2 * time.Minute)
 			s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
 			s.expectFresh()
 		})
@@ -72,17 +73,17 @@ func TestAStuckDeployThatWouldDeliverAChangeStallsItsRequest(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.stopLeaderAfterFirstRead()
 	s.rotate("2")
-	s.c.advance(2 * time.Second)
-	s.w.timing.startup = 2 * time.Hour
+	s.c.Advance(2 * time.Second)
+	s.w.Timing.Startup = 2 * time.Hour
 	s.deployImage(false)
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.expectPhase(v1alpha1.PhaseWaitingForRollout)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "its Pods already have the change")
-	s.w.timing.startup = time.Second
+	s.w.Timing.Startup = time.Second
 	s.deployImage(false)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(0)
 	s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 	s.expectFresh()
@@ -91,12 +92,12 @@ func TestAStuckDeployThatWouldDeliverAChangeStallsItsRequest(t *testing.T) {
 func TestACanaryThatCannotStartFailsItsRelease(t *testing.T) {
 	s := newArgoScenario(t)
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.deployImage(true)
-	s.c.write(db, map[string]string{"a": contentMark + "-2"})
-	s.c.advance(2 * time.Minute)
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
+	s.c.Advance(2 * time.Minute)
 	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "ImagePullBackOff")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectStalled(v1alpha1.ReasonReleaseFailed, "release again")
 	s.expectRestarts(0)
 }
@@ -105,14 +106,14 @@ func TestACanaryThatCannotStartFailsItsRelease(t *testing.T) {
 func TestARollbackDuringARestartGetsAWholeDeadline(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
 	s.startLeader()
-	s.rotate("2" + string(staysNotReady))
-	s.c.advance(time.Minute)
-	restarted := s.w.spec.id
+	s.rotate("2" + string(simulator.StaysNotReady))
+	s.c.Advance(time.Minute)
+	restarted := s.w.Spec.ID
 	s.deployImage(false)
-	s.c.advance(10 * time.Minute)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id = restarted })
-	s.c.advance(14 * time.Minute)
+	s.c.Advance(10 * time.Minute)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID = restarted })
+	s.c.Advance(14 * time.Minute)
 	s.expectPhase(v1alpha1.PhaseExecuting)
-	s.c.advance(2 * time.Minute)
+	s.c.Advance(2 * time.Minute)
 	s.expectPhase(v1alpha1.PhaseFailed)
 }

@@ -11,65 +11,66 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/testing/skip"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // withOneBrokenPod restarts a canary, and the last of its new Pods to start has the defect. The scenario's workload is the follower.
-func withOneBrokenPod(t *testing.T, kind v1alpha1.WorkloadKind, flaw defect) (*scenario, *workload) {
-	s, canary := withSoakingCanary(t, kind, workloadSpec{})
-	s.rotate("2" + string(inOnePod+flaw))
+func withOneBrokenPod(t *testing.T, kind v1alpha1.WorkloadKind, flaw simulator.Defect) (*scenario, *simulator.Workload) {
+	s, canary := withSoakingCanary(t, kind, simulator.WorkloadSpec{})
+	s.rotate("2" + string(simulator.InOnePod+flaw))
 	return s, canary
 }
 
 // withSoakingCanary adds a labelled canary with several Pods and a soak time of 15s.
-func withSoakingCanary(t *testing.T, kind v1alpha1.WorkloadKind, spec workloadSpec) (*scenario, *workload) {
+func withSoakingCanary(t *testing.T, kind v1alpha1.WorkloadKind, spec simulator.WorkloadSpec) (*scenario, *simulator.Workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	spec.replicas = 4
+	spec.Replicas = 4
 	if kind == v1alpha1.DaemonSet {
-		spec.replicas = 2
+		spec.Replicas = 2
 	}
-	canary := s.c.create(kind, "canary", spec, fastTiming)
-	canary.parallel = true
-	canary.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
-	canary.store()
+	canary := s.c.Create(kind, "canary", spec, simulator.FastTiming)
+	canary.Parallel = true
+	canary.Labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+	canary.Store()
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
 	s.setCanarySoak(15 * time.Second)
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	return s, canary
 }
 
 func TestACanaryDoesNotPassWhileOneOfItsPodsIsBroken(t *testing.T) {
 	skip.IfShort(t)
-	scaleAfter := func(d time.Duration) func(*workload) {
-		return func(w *workload) {
-			w.c.advance(d)
-			w.scaleTo(w.spec.replicas + 1)
+	scaleAfter := func(d time.Duration) func(*simulator.Workload) {
+		return func(w *simulator.Workload) {
+			w.Cluster.Advance(d)
+			w.ScaleTo(w.Spec.Replicas + 1)
 		}
 	}
-	for name, then := range map[string]func(*workload){
+	for name, then := range map[string]func(*simulator.Workload){
 		"it is scaled up during the rollout": scaleAfter(time.Second),
 		"it is scaled up afterwards":         scaleAfter(2 * time.Minute),
 		"it is scaled up after its deadline": scaleAfter(time.Hour),
-		"the broken Pod is deleted too": func(w *workload) {
+		"the broken Pod is deleted too": func(w *simulator.Workload) {
 			scaleAfter(2 * time.Minute)(w)
-			w.c.advance(2 * time.Minute)
-			w.deletePod(w.pods[slices.IndexFunc(w.pods, (*pod).broken)])
-			w.resync()
+			w.Cluster.Advance(2 * time.Minute)
+			w.DeletePod(w.Pods[slices.IndexFunc(w.Pods, (*simulator.Pod).Broken)])
+			w.Resync()
 		},
-		"it is restarted again": func(w *workload) {
-			w.c.advance(time.Hour)
-			w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.c.now), RequestedBy: "alice"})
+		"it is restarted again": func(w *simulator.Workload) {
+			w.Cluster.Advance(time.Hour)
+			w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.Cluster.Now), RequestedBy: "alice"})
 		},
 	} {
-		for _, kind := range builtinKinds {
-			for _, flaw := range []defect{crashes, exits, staysNotReady} {
+		for _, kind := range simulator.BuiltinKinds {
+			for _, flaw := range []simulator.Defect{simulator.Crashes, simulator.Exits, simulator.StaysNotReady} {
 				t.Run(fmt.Sprint(name, "/", kind, flaw), func(t *testing.T) {
 					s, canary := withOneBrokenPod(t, kind, flaw)
 					then(canary)
-					s.c.advance(time.Hour)
+					s.c.Advance(time.Hour)
 					s.expectCanaryFailed(s.w)
 					s.rotate("3")
-					s.c.advance(time.Hour)
+					s.c.Advance(time.Hour)
 					s.expectPhase(v1alpha1.PhaseSucceeded)
 				})
 			}
@@ -78,57 +79,57 @@ func TestACanaryDoesNotPassWhileOneOfItsPodsIsBroken(t *testing.T) {
 }
 
 func TestAnAddedPodWithoutANodeRaisesNoAlarm(t *testing.T) {
-	for _, kind := range builtinKinds {
-		s, canary := withOneBrokenPod(t, kind, noDefect)
-		s.c.advance(12 * time.Second)
-		canary.timing.schedule = 24 * time.Hour
-		canary.scaleTo(canary.spec.replicas + 1)
-		s.c.advance(time.Minute)
+	for _, kind := range simulator.BuiltinKinds {
+		s, canary := withOneBrokenPod(t, kind, simulator.NoDefect)
+		s.c.Advance(12 * time.Second)
+		canary.Timing.Schedule = 24 * time.Hour
+		canary.ScaleTo(canary.Spec.Replicas + 1)
+		s.c.Advance(time.Minute)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
-		if got := s.c.describeRequest(canary); !strings.Contains(got, "(added by scaling)") {
+		if got := s.c.DescribeRequest(canary); !strings.Contains(got, "(added by scaling)") {
 			t.Errorf("the %s is %s", kind, got)
 		}
 	}
 }
 
 func TestAPodThatTheChangeHasBrokenAheadOfTheRestartExcusesNothing(t *testing.T) {
-	s, canary := withOneBrokenPod(t, v1alpha1.Deployment, noDefect)
-	s.c.advance(time.Hour)
+	s, canary := withOneBrokenPod(t, v1alpha1.Deployment, simulator.NoDefect)
+	s.c.Advance(time.Hour)
 	s.suspend(true)
-	s.rotate("3" + string(inOnePod+crashes))
-	canary.deletePod(canary.live()[canary.fragile])
-	canary.resync()
-	s.c.advance(time.Minute)
+	s.rotate("3" + string(simulator.InOnePod+simulator.Crashes))
+	canary.DeletePod(canary.Live()[canary.Fragile])
+	canary.Resync()
+	s.c.Advance(time.Minute)
 	s.suspend(false)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectStalled(v1alpha1.ReasonCanaryFailed, "deployment/canary")
 }
 
 func TestAManualRestartAfterAFailureFailsWithTheSameBrokenPod(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
-		s.w.parallel = true
-		s.w.scaleTo(4)
-		if s.w.isDaemonSet() {
-			s.w.fragile = 3
+		s.w.Parallel = true
+		s.w.ScaleTo(4)
+		if s.w.IsDaemonSet() {
+			s.w.Fragile = 3
 		}
-		s.withLeader().rotate("2" + string(inOnePod+crashes))
+		s.withLeader().rotate("2" + string(simulator.InOnePod+simulator.Crashes))
 		for range 2 {
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.expectPhase(v1alpha1.PhaseFailed)
 			s.askForRestart()
 		}
 		s.rotate("3")
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 	})
 }
 
 func TestAPodThatHasAlwaysCrashedRaisesNoAlarmDuringTheRestart(t *testing.T) {
 	s := newScenario(t, v1alpha1.DaemonSet, 1)
-	s.w.makeFaulty(0)
+	s.w.MakeFaulty(0)
 	s.withLeader().forbidAlarms()
 	s.rotate("2")
-	s.c.advance(2 * time.Minute)
+	s.c.Advance(2 * time.Minute)
 	s.replaceOutdated() // As a larger maxUnavailable would.
 	s.expectOneRestartFixes()
 	s.expectMessage("already down before the restart")

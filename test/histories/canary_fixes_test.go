@@ -9,50 +9,51 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // withCopies creates two namespaces that share one canary for the Secret db, each with a Deployment. The scenario's workload is in the
 // second namespace.
-func withCopies(t *testing.T, seed uint64, quiet time.Duration) (s *scenario, first *workload) {
+func withCopies(t *testing.T, seed uint64, quiet time.Duration) (s *scenario, first *simulator.Workload) {
 	s = newEmptyScenario(t, seed)
 	c := s.c
 	for _, in := range []string{"team1", "team2"} {
-		c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
-		c.write(copyIn(in, db), map[string]string{"a": "1", "b": "1"})
-		c.advance(time.Minute)
+		c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
+		c.Write(simulator.CopyIn(in, simulator.DB), map[string]string{"a": "1", "b": "1"})
+		c.Advance(time.Minute)
 		first = s.w
-		s.w = c.create(v1alpha1.Deployment, qualified("web", in), workloadSpec{replicas: 1}, fastTiming)
+		s.w = c.Create(v1alpha1.Deployment, simulator.Qualified("web", in), simulator.WorkloadSpec{Replicas: 1}, simulator.FastTiming)
 	}
 	restart := v1alpha1.Restart{
 		Canary: 1, CanarySoak: &v1alpha1.Duration{Duration: 15 * time.Second}, SharedSources: []string{"secret/db"},
 		QuietPeriod: &v1alpha1.Duration{Duration: quiet}, MaxQuiet: &v1alpha1.Duration{Duration: time.Minute},
 	}
-	c.setClusterPolicy("copies", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}, Restart: restart})
-	c.advance(time.Minute)
+	c.SetClusterPolicy("copies", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}, Restart: restart})
+	c.Advance(time.Minute)
 	s.startLeader()
-	c.advance(time.Minute)
+	c.Advance(time.Minute)
 	return s, first
 }
 
 // copyTo writes the Secret db in the namespaces of some workloads, and lets ten seconds pass.
-func (s *scenario) copyTo(a, b string, workloads ...*workload) {
+func (s *scenario) copyTo(a, b string, workloads ...*simulator.Workload) {
 	for _, w := range workloads {
-		s.c.write(w.localSource(db), map[string]string{"a": a, "b": b})
+		s.c.Write(w.LocalSource(simulator.DB), map[string]string{"a": a, "b": b})
 	}
-	s.c.advance(10 * time.Second)
+	s.c.Advance(10 * time.Second)
 }
 
 // The label selects the second workload as the canary for the fix, but that workload waits for the first to pass with the key b.
 func TestLabeledFollowerLetsItsFailedCanaryTryTheFix(t *testing.T) {
-	s, first := withCopies(t, 1, defaultQuiet)
-	s.w.labels[v1alpha1.CanaryLabel] = "true"
-	s.w.store()
-	s.copyTo("2"+string(staysNotReady), "2", first)
-	s.copyTo("2"+string(staysNotReady), "2", s.w)
-	s.c.advance(time.Hour)
+	s, first := withCopies(t, 1, simulator.DefaultQuiet)
+	s.w.Labels[v1alpha1.CanaryLabel] = "true"
+	s.w.Store()
+	s.copyTo("2"+string(simulator.StaysNotReady), "2", first)
+	s.copyTo("2"+string(simulator.StaysNotReady), "2", s.w)
+	s.c.Advance(time.Hour)
 	s.expectCanaryFailed(s.w)
 	s.copyTo("3", "2", s.w, first)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
@@ -61,13 +62,13 @@ func TestLabeledFollowerLetsItsFailedCanaryTryTheFix(t *testing.T) {
 func TestCanaryThatRecoversWithAFixDoesNotPassTheBadContent(t *testing.T) {
 	for seed := range uint64(12) {
 		s, first := withCopies(t, seed, 0)
-		s.copyTo("2"+string(crashes), "2", first)
-		s.copyTo("2"+string(crashes), "2", s.w)
-		s.c.managers[0].stop()
+		s.copyTo("2"+string(simulator.Crashes), "2", first)
+		s.copyTo("2"+string(simulator.Crashes), "2", s.w)
+		s.c.Managers[0].Stop()
 		s.copyTo("3", "3", first)
-		s.c.advance(10 * time.Minute)
+		s.c.Advance(10 * time.Minute)
 		s.startLeader()
-		s.c.advance(2 * time.Minute)
+		s.c.Advance(2 * time.Minute)
 		s.expectCanaryFailed(s.w)
 	}
 }
@@ -78,23 +79,23 @@ func TestEachChangeNeedsItsOwnProceed(t *testing.T) {
 		p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Minute}
 		p.Restart.MaxQuiet = p.Restart.QuietPeriod
 	})
-	small.timing.stuck = true
+	small.Timing.Stuck = true
 	s.rotate("2")
-	s.c.advance(time.Hour)
-	small.proceed()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
+	small.Proceed()
+	s.c.Advance(time.Hour)
 	s.expectFresh()
 
 	s.rotate("3")
-	s.c.advance(2 * time.Second)
-	for _, p := range small.live() { // The canary gets the change without a restart.
-		small.deletePod(p)
+	s.c.Advance(2 * time.Second)
+	for _, p := range small.Live() { // The canary gets the change without a restart.
+		small.DeletePod(p)
 	}
-	small.resync()
-	s.c.advance(time.Hour)
+	small.Resync()
+	s.c.Advance(time.Hour)
 	s.expectStalled(v1alpha1.ReasonCanaryFailed, "kubectl kick proceed")
-	small.proceed()
-	s.c.advance(time.Hour)
+	small.Proceed()
+	s.c.Advance(time.Hour)
 	s.expectFresh()
 }
 
@@ -102,44 +103,44 @@ func TestAFailureOutlivesTheChangesOfOtherKeys(t *testing.T) {
 	const readsKeyB = 10
 	s, _ := withCanary(t)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
-	s.c.create(v1alpha1.Deployment, "other", workloadSpec{replicas: 1, id: templateID{layout: readsKeyB}}, fastTiming)
-	s.c.advance(time.Minute)
-	s.rotate("2" + string(crashes))
+	s.c.Create(v1alpha1.Deployment, "other", simulator.WorkloadSpec{Replicas: 1, ID: simulator.TemplateID{Layout: readsKeyB}}, simulator.FastTiming)
+	s.c.Advance(time.Minute)
+	s.rotate("2" + string(simulator.Crashes))
 	for i := range 8 {
-		s.c.advance(time.Hour)
-		s.c.write(db, map[string]string{"a": s.c.content(db).data["a"], "b": fmt.Sprint(contentMark, i)})
+		s.c.Advance(time.Hour)
+		s.c.Write(simulator.DB, map[string]string{"a": s.c.Content(simulator.DB).Data["a"], "b": fmt.Sprint(simulator.ContentMark, i)})
 	}
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectCanaryFailed(s.w)
 }
 
 func TestOneOfSeveralOnDeleteWorkloadsIsTheCanary(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
-	small := s.c.create(v1alpha1.DaemonSet, "small", workloadSpec{replicas: 1, onDelete: true}, fastTiming)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.OnDelete = true })
+	small := s.c.Create(v1alpha1.DaemonSet, "small", simulator.WorkloadSpec{Replicas: 1, OnDelete: true}, simulator.FastTiming)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.rotate("2")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(1)
-	small.followAdvice()
-	s.c.advance(time.Hour)
+	small.FollowAdvice()
+	s.c.Advance(time.Hour)
 	s.expectRestarts(2)
 }
 
 func TestAFailureOutlastsABriefReturnOfTheCanarysCopy(t *testing.T) {
-	const bad = "2" + string(staysNotReady)
+	const bad = "2" + string(simulator.StaysNotReady)
 	s, first := withCopies(t, 1, time.Minute)
 	s.copyTo(bad, "2", first)
-	s.c.advance(2 * time.Minute)
+	s.c.Advance(2 * time.Minute)
 	s.copyTo(bad, "2", s.w)
-	s.c.advance(time.Hour)
-	s.c.managers[0].stop()
+	s.c.Advance(time.Hour)
+	s.c.Managers[0].Stop()
 	for _, value := range []string{"3", bad, "3"} {
 		s.copyTo(value, "2", first)
 	}
 	s.startLeader()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectCanaryFailed(s.w)
 }

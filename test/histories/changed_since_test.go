@@ -10,34 +10,36 @@ import (
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/wait"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 func TestAWaitForAWorkloadGoesOnUntilASourceHasChangedSinceTheTime(t *testing.T) {
 	const checksBeforeChange = 3
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.rotate("too-early")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 
-	ctx, giveUp := context.WithCancel(quietCtx)
+	ctx, giveUp := context.WithCancel(runner.QuietContext)
 	defer giveUp()
 	checks := 0
-	options := wait.Options{StartedAt: s.c.now, Since: s.c.now.Add(-time.Minute), Strict: true}
+	options := wait.Options{StartedAt: s.c.Now, Since: s.c.Now.Add(-time.Minute), Strict: true}
 	options.Sleep = func(context.Context, time.Duration) bool {
 		checks++
 		if checks == checksBeforeChange {
 			s.rotate("2")
 		}
-		s.c.advance(time.Minute)
-		if s.c.now.Sub(options.StartedAt) > time.Hour {
+		s.c.Advance(time.Minute)
+		if s.c.Now.Sub(options.StartedAt) > time.Hour {
 			giveUp()
 		}
 		return ctx.Err() == nil
 	}
 	var out strings.Builder
-	keys := []workloads.Key{queueKey(s.w.key)}
-	if err := wait.ForWorkloads(ctx, s.c.pluginSession(&out), keys, connection.SingleNamespace(namespace), options); err != nil {
+	keys := []workloads.Key{runner.QueueKey(s.w.Key)}
+	if err := wait.ForWorkloads(ctx, s.c.PluginSession(&out), keys, connection.SingleNamespace(simulator.Namespace), options); err != nil {
 		t.Fatalf("%s%v", &out, err)
 	}
 	if checks < checksBeforeChange {

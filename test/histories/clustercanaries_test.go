@@ -10,24 +10,25 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // withClusterPolicy creates five consumers of the Secret db under a cluster policy. They are chosen as canaries in the order returned, and
 // their new Pods never become ready.
-func withClusterPolicy(t *testing.T, own int32, restart v1alpha1.Restart) (*scenario, []*workload) {
+func withClusterPolicy(t *testing.T, own int32, restart v1alpha1.Restart) (*scenario, []*simulator.Workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	var all []*workload
+	var all []*simulator.Workload
 	for i := range 4 {
-		all = append(all, s.c.create(v1alpha1.Deployment, fmt.Sprint("app", i), workloadSpec{replicas: 1}, fastTiming))
+		all = append(all, s.c.Create(v1alpha1.Deployment, fmt.Sprint("app", i), simulator.WorkloadSpec{Replicas: 1}, simulator.FastTiming))
 	}
 	all = append(all, s.w)
-	s.c.put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
-	s.c.setClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{Restart: restart})
+	s.c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: simulator.Namespace}})
+	s.c.SetClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{Restart: restart})
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = own })
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	for _, w := range all {
-		w.timing.stuck = true
+		w.Timing.Stuck = true
 	}
 	return s, all
 }
@@ -36,7 +37,7 @@ func TestNamespacePolicyLimitsTheCanariesOfAClusterPolicy(t *testing.T) {
 	for healthy, want := range []int{1, 2, 3, 5} {
 		s, all := withClusterPolicy(t, 1, v1alpha1.Restart{Canary: 3})
 		for _, w := range all[:healthy] {
-			w.timing.stuck = false
+			w.Timing.Stuck = false
 		}
 		s.changeKey("a")
 		s.expectRestarts(want)
@@ -47,19 +48,19 @@ func TestDeletingARequestDoesNotBypassAClusterPolicy(t *testing.T) {
 	for _, restart := range []v1alpha1.Restart{{Canary: 1}, {MaxConcurrent: new(int32(1))}} {
 		s, all := withClusterPolicy(t, 0, restart)
 		s.rotate("2")
-		s.c.advance(time.Minute)
-		all[slices.IndexFunc(all, func(w *workload) bool { return w.spec.id.stamp != "" })].deleteRequest()
-		s.c.advance(5 * time.Minute)
+		s.c.Advance(time.Minute)
+		all[slices.IndexFunc(all, func(w *simulator.Workload) bool { return w.Spec.ID.Stamp != "" })].DeleteRequest()
+		s.c.Advance(5 * time.Minute)
 		s.expectRestarts(1)
 	}
 }
 
 func TestCanaryOutsideAClusterPolicyDoesNotCountForIt(t *testing.T) {
 	s, all := withClusterPolicy(t, 1, v1alpha1.Restart{})
-	all[0].timing.stuck = false
-	all[0].labels = map[string]string{"app": "decoy", v1alpha1.CanaryLabel: "true"}
-	all[0].store()
-	s.c.setClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{
+	all[0].Timing.Stuck = false
+	all[0].Labels = map[string]string{"app": "decoy", v1alpha1.CanaryLabel: "true"}
+	all[0].Store()
+	s.c.SetClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{
 		Restart:   v1alpha1.Restart{Canary: 1},
 		Discovery: &v1alpha1.Discovery{WorkloadSelector: metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}},
 	})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/combinations"
 )
 
 // acceptedFault is a false alarm or an extra restart with a good value, which only a further rule would prevent. Each of its cells has to
@@ -33,7 +34,7 @@ var acceptedFaults = []acceptedFault{
 		cells:  regexp.MustCompile(`^(Deployment|Rollout)/./no-policy/good/same-second/`),
 		reason: "without a policy, nothing has recorded the order of a write and a Pod within one second",
 		says:   "may have the old value",
-		wayOut: func(p *cellTest) { p.w.deployNextImage() },
+		wayOut: func(p *cellTest) { p.w.DeployNextImage() },
 	},
 	{
 		cells:  regexp.MustCompile(`^Rollout/./(deploy|deletion)/good/manual-restart/|^Rollout/./(KICK|canary)/good/probe/beforehand`),
@@ -53,7 +54,7 @@ var acceptedFaults = []acceptedFault{
 }
 
 // acceptedFaultOf returns the entry of a cell, nil for none.
-func acceptedFaultOf(c combination) *acceptedFault {
+func acceptedFaultOf(c combinations.Cell) *acceptedFault {
 	if i := slices.IndexFunc(acceptedFaults, func(f acceptedFault) bool { return f.cells.MatchString(c.String()) }); i >= 0 {
 		return &acceptedFaults[i]
 	}
@@ -62,7 +63,7 @@ func acceptedFaultOf(c combination) *acceptedFault {
 
 func TestEachAcceptedFaultHasCells(t *testing.T) {
 	for _, fault := range acceptedFaults {
-		if !slices.ContainsFunc(combinations(), func(c combination) bool { return fault.cells.MatchString(c.String()) }) {
+		if !slices.ContainsFunc(combinations.All(), func(c combinations.Cell) bool { return fault.cells.MatchString(c.String()) }) {
 			t.Errorf("no cell matches %s", fault.cells)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // ending is a row of the table of endings in docs/model.md: a state of a request whose cause does not go away by itself.
@@ -31,23 +32,23 @@ type ending struct {
 }
 
 func (s *scenario) askForRestart() {
-	s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
+	s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice"})
 }
 
 func (s *scenario) setPaused(paused bool) {
-	s.w.updateSpec(func(spec *workloadSpec) { spec.paused = paused })
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Paused = paused })
 }
 
 func (s *scenario) restartController() {
-	s.w.controllerDown = false
-	s.w.resync()
+	s.w.ControllerDown = false
+	s.w.Resync()
 }
 
 // rotateAfter returns a cause that prepares the cluster, and then changes the Secret.
 func rotateAfter(prepare func(*scenario)) func(*scenario) {
 	return func(s *scenario) {
 		prepare(s)
-		s.c.advance(2 * time.Second)
+		s.c.Advance(2 * time.Second)
 		s.rotate("2")
 	}
 }
@@ -55,21 +56,21 @@ func rotateAfter(prepare func(*scenario)) func(*scenario) {
 // duringRestart returns a cause that acts 45 seconds into a slow restart.
 func duringRestart(act func(*scenario)) func(*scenario) {
 	return func(s *scenario) {
-		s.w.timing.startup = time.Minute
+		s.w.Timing.Startup = time.Minute
 		s.rotate("2")
-		s.c.advance(45 * time.Second)
+		s.c.Advance(45 * time.Second)
 		act(s)
 	}
 }
 
 func deployWithChangeNeverEnds(s *scenario) {
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
-		p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet}
+		p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: simulator.DefaultQuiet}
 		p.Restart.MaxQuiet = p.Restart.QuietPeriod
 	})
 	s.rotate("2")
-	s.c.advance(2 * time.Second)
-	s.w.timing.startup = 1000 * time.Hour
+	s.c.Advance(2 * time.Second)
+	s.w.Timing.Startup = 1000 * time.Hour
 	s.deployImage(false)
 }
 
@@ -82,11 +83,13 @@ var endingsBeforeTheRestart = map[string]ending{
 	"a deploy has no image": {
 		cause: rotateAfter(func(s *scenario) { s.deployImage(true) }),
 		stage: requeststatus.AwaitingRollout, reason: v1alpha1.ReasonRolloutBlocked,
-		advice: "kubectl rollout undo", follow: func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.id = templateID{} }) },
+		advice: "kubectl rollout undo", follow: func(s *scenario) {
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID = simulator.TemplateID{} })
+		},
 	},
 	"a deploy never begins": {
 		cause: rotateAfter(func(s *scenario) {
-			s.w.controllerDown = true
+			s.w.ControllerDown = true
 			s.deployImage(false)
 		}),
 		stage: requeststatus.AwaitingRollout, reason: v1alpha1.ReasonRolloutBlocked,
@@ -97,67 +100,67 @@ var endingsBeforeTheRestart = map[string]ending{
 		stage: requeststatus.AwaitingRollout, reason: v1alpha1.ReasonRolloutInProgress,
 		advice: "kubectl rollout undo",
 		follow: func(s *scenario) {
-			s.w.timing.startup = time.Second
-			s.w.updateSpec(func(spec *workloadSpec) { spec.id = templateID{} })
+			s.w.Timing.Startup = time.Second
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID = simulator.TemplateID{} })
 		},
 	},
 	"the same, after an earlier restart": {
 		cause: func(s *scenario) {
 			s.rotate("earlier")
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			deployWithChangeNeverEnds(s)
 		},
 		stage: requeststatus.AwaitingRollout, reason: v1alpha1.ReasonRolloutInProgress,
 		advice: "fix the workload",
 		follow: func(s *scenario) {
-			s.w.timing.startup = time.Second
+			s.w.Timing.Startup = time.Second
 			s.deployImage(false)
 		},
 	},
 	"a source cannot be read": {
 		cause: func(s *scenario) {
-			s.c.losesSourceReads = true
+			s.c.LosesSourceReads = true
 			s.rotate("2")
 			s.askForRestart()
 		},
 		stage: requeststatus.AwaitingSourceRead, reason: v1alpha1.ReasonProgressing,
-		advice: "secret/db", follow: func(s *scenario) { s.c.losesSourceReads = false },
+		advice: "secret/db", follow: func(s *scenario) { s.c.LosesSourceReads = false },
 	},
 }
 
 var endingsOfTheRestart = map[string]ending{
 	"the patch never arrives": {
-		cause: rotateAfter(func(s *scenario) { s.c.losesRestarts = true }),
+		cause: rotateAfter(func(s *scenario) { s.c.LosesRestarts = true }),
 		stage: requeststatus.SettingAnnotation, reason: v1alpha1.ReasonStamping,
-		advice: "check KICK's log", follow: func(s *scenario) { s.c.losesRestarts = false },
+		advice: "check KICK's log", follow: func(s *scenario) { s.c.LosesRestarts = false },
 	},
 	"the patch is denied": {
-		cause: rotateAfter(func(s *scenario) { s.c.deniesRestarts = true }),
+		cause: rotateAfter(func(s *scenario) { s.c.DeniesRestarts = true }),
 		stage: requeststatus.RestartDenied, reason: v1alpha1.ReasonRestartDenied,
-		advice: "no restarts today", follow: func(s *scenario) { s.c.deniesRestarts = false },
+		advice: "no restarts today", follow: func(s *scenario) { s.c.DeniesRestarts = false },
 	},
 	"the rollout never begins": {
-		kind: v1alpha1.StatefulSet, cause: rotateAfter(func(s *scenario) { s.w.controllerDown = true }),
+		kind: v1alpha1.StatefulSet, cause: rotateAfter(func(s *scenario) { s.w.ControllerDown = true }),
 		stage: requeststatus.RollingOut, reason: v1alpha1.ReasonRolloutBlocked,
 		advice: "has not observed", follow: (*scenario).restartController,
 	},
 	"the new Pods are never ready": {
-		cause: func(s *scenario) { s.rotate("2" + string(staysNotReady)) },
+		cause: func(s *scenario) { s.rotate("2" + string(simulator.StaysNotReady)) },
 		stage: requeststatus.RollingOut, reason: v1alpha1.ReasonRollingOut,
 		advice: "progress deadline", follow: func(s *scenario) { s.rotate("3") },
 	},
 	"the new Pods crash": {
-		cause: func(s *scenario) { s.rotate("2" + string(crashes)) },
+		cause: func(s *scenario) { s.rotate("2" + string(simulator.Crashes)) },
 		stage: requeststatus.RollingOut, reason: v1alpha1.ReasonPodsCrashing,
 		advice: "progress deadline", follow: func(s *scenario) { s.rotate("3") },
 	},
 	"the old Pods never terminate": {
 		cause: rotateAfter(func(s *scenario) {
-			s.w.timing.startup = 20 * time.Second
-			s.w.timing.stop = 1000 * time.Hour
+			s.w.Timing.Startup = 20 * time.Second
+			s.w.Timing.Stop = 1000 * time.Hour
 		}),
 		stage: requeststatus.OldPodsTerminating, reason: v1alpha1.ReasonRollingOut, expires: true,
-		advice: "the node has not confirmed the shutdown", follow: func(s *scenario) { s.w.finishTerminations() },
+		advice: "the node has not confirmed the shutdown", follow: func(s *scenario) { s.w.FinishTerminations() },
 	},
 	"the Deployment is paused during the restart": {
 		cause: duringRestart(func(s *scenario) { s.setPaused(true) }),
@@ -166,9 +169,9 @@ var endingsOfTheRestart = map[string]ending{
 	},
 	"the strategy is OnDelete": {
 		kind:  v1alpha1.StatefulSet,
-		cause: rotateAfter(func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true }) }),
+		cause: rotateAfter(func(s *scenario) { s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.OnDelete = true }) }),
 		stage: requeststatus.AwaitingReplacement, reason: v1alpha1.ReasonAwaitingManualReplacement, named: true,
-		advice: "delete the old Pods", follow: func(s *scenario) { s.w.followAdvice() },
+		advice: "delete the old Pods", follow: func(s *scenario) { s.w.FollowAdvice() },
 	},
 	"the restart is undone": {
 		cause: duringRestart((*scenario).undo),
@@ -216,22 +219,22 @@ func TestEveryOpenStageHasAnEnding(t *testing.T) {
 func (e ending) walk(t *testing.T) {
 	s := newScenario(t, cmp.Or(e.kind, v1alpha1.Deployment), 1)
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	e.cause(s)
-	s.c.advance(2 * time.Minute)
-	if stage := requeststatus.StageOf(s.status()); stage != e.stage || reasonOf(s.status()) != e.reason {
-		t.Fatalf("the request is %s (stage %d), want %s (stage %d)", s.c.describeRequest(s.w), stage, e.reason, e.stage)
+	s.c.Advance(2 * time.Minute)
+	if stage := requeststatus.StageOf(s.status()); stage != e.stage || simulator.ReasonOf(s.status()) != e.reason {
+		t.Fatalf("the request is %s (stage %d), want %s (stage %d)", s.c.DescribeRequest(s.w), stage, e.reason, e.stage)
 	}
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	if e.expires {
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 	}
 	stalls := !e.named && !e.expires
 	if s.stalled() != stalls || !strings.Contains(s.status().Ready().Message, e.advice) {
-		t.Fatalf("after an hour the request is %s, and Stalled is %t", s.c.describeRequest(s.w), s.stalled())
+		t.Fatalf("after an hour the request is %s, and Stalled is %t", s.c.DescribeRequest(s.w), s.stalled())
 	}
 	e.follow(s)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
 	s.expectFresh()
 }

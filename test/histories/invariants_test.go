@@ -6,14 +6,17 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
+	"github.com/kick-dev/kick/test/internal/must"
 )
 
 // I1: the first read of content that is older than the Pods restarts nothing, however late that read is.
 func TestFirstReadDoesNotRestartFreshPods(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.startLeader()
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(0)
 		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 	})
@@ -23,9 +26,9 @@ func TestFirstReadDoesNotRestartFreshPods(t *testing.T) {
 func TestFirstReadRestartsStalePodsOnce(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.rotate("2")
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.startLeader()
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(1)
 		s.expectFresh()
 	})
@@ -34,75 +37,75 @@ func TestFirstReadRestartsStalePodsOnce(t *testing.T) {
 // I2: KICK eventually acts on every change, including a change during a rollout, after a request has finished, while the gate blocks, while
 // there is no leader, or just before the manager crashes.
 func TestEveryChangeIsEventuallyDelivered(t *testing.T) {
-	cases := map[string]func(*scenario, *manager){
-		"after a request has ended": func(s *scenario, _ *manager) {
+	cases := map[string]func(*scenario, *runner.Manager){
+		"after a request has ended": func(s *scenario, _ *runner.Manager) {
 			s.rotate("2")
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.rotate("3")
 		},
-		"during the rollout": func(s *scenario, _ *manager) {
+		"during the rollout": func(s *scenario, _ *runner.Manager) {
 			s.rotate("2")
-			s.c.advance(300 * time.Millisecond)
+			s.c.Advance(300 * time.Millisecond)
 			s.rotate("3")
 		},
-		"while the gate blocks": func(s *scenario, _ *manager) {
+		"while the gate blocks": func(s *scenario, _ *runner.Manager) {
 			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true })
 			s.rotate("2")
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
 		},
-		"until a window opens": func(s *scenario, _ *manager) {
-			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{denyWindow} })
+		"until a window opens": func(s *scenario, _ *runner.Manager) {
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{simulator.DenyWindow} })
 			s.rotate("2")
 		},
-		"while there is no leader": func(s *scenario, m *manager) {
-			m.stop()
+		"while there is no leader": func(s *scenario, m *runner.Manager) {
+			m.Stop()
 			s.rotate("2")
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.startLeader()
 		},
-		"by a removed key, which gets no timestamp": func(s *scenario, _ *manager) {
-			s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
-			s.c.advance(time.Minute)
-			s.c.write(db, map[string]string{"a": contentMark})
+		"by a removed key, which gets no timestamp": func(s *scenario, _ *runner.Manager) {
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark, "b": simulator.ContentMark})
+			s.c.Advance(time.Minute)
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark})
 		},
-		"within a second of another one": func(s *scenario, _ *manager) {
+		"within a second of another one": func(s *scenario, _ *runner.Manager) {
 			s.rotate("2")
-			s.c.write(db, map[string]string{"a": contentMark + "-3"})
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-3"})
 		},
-		"while its source comes into scope": func(s *scenario, _ *manager) {
-			s.c.relabel(db, map[string]string{"kick.dev/ignore": "true"})
+		"while its source comes into scope": func(s *scenario, _ *runner.Manager) {
+			s.c.Relabel(simulator.DB, map[string]string{"kick.dev/ignore": "true"})
 			s.rotate("2")
-			s.c.advance(time.Minute)
-			s.c.relabel(db, nil)
+			s.c.Advance(time.Minute)
+			s.c.Relabel(simulator.DB, nil)
 		},
-		"while the only Pod pulls its image for longer than the deadline": func(s *scenario, _ *manager) {
-			s.w.updateSpec(func(spec *workloadSpec) {
-				spec.id.layout = 2
-				spec.replicas = 1
+		"while the only Pod pulls its image for longer than the deadline": func(s *scenario, _ *runner.Manager) {
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) {
+				spec.ID.Layout = 2
+				spec.Replicas = 1
 			})
-			s.c.advance(time.Minute)
-			s.w.timing.pull = 20 * time.Minute
-			s.w.deletePod(s.w.live()[0])
-			s.c.advance(time.Minute)
-			s.w.timing = fastTiming
+			s.c.Advance(time.Minute)
+			s.w.Timing.Pull = 20 * time.Minute
+			s.w.DeletePod(s.w.Live()[0])
+			s.c.Advance(time.Minute)
+			s.w.Timing = simulator.FastTiming
 			s.rotate("2")
 		},
-		"seen by a clock that is late": func(s *scenario, m *manager) {
-			m.skew = -1700 * time.Millisecond
-			s.c.advance(time.Minute)
-			s.w.live()[0].crash(s.w.live()[0].containers[0])
-			s.c.advance(700 * time.Millisecond)
-			s.c.write(db, map[string]string{"a": contentMark + "-2"})
+		"seen by a clock that is late": func(s *scenario, m *runner.Manager) {
+			m.Skew = -1700 * time.Millisecond
+			s.c.Advance(time.Minute)
+			s.w.Live()[0].Crash(s.w.Live()[0].Containers[0])
+			s.c.Advance(700 * time.Millisecond)
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
 		},
 	}
 	for name, change := range cases {
 		t.Run(name, func(t *testing.T) {
 			forEachKind(t, func(s *scenario) {
 				m := s.startLeader()
-				s.c.advance(time.Minute)
+				s.c.Advance(time.Minute)
 				change(s, m)
-				s.c.advance(2 * time.Hour)
+				s.c.Advance(2 * time.Hour)
 				if s.restarts() == 0 {
 					s.Error("nothing was restarted")
 				}
@@ -122,15 +125,15 @@ func TestAKillBeforeAnyWriteNeitherLosesNorRepeatsARestart(t *testing.T) {
 	for write := 1; write <= writesPerRestart; write++ {
 		forEachKind(t, func(s *scenario) {
 			m := s.startLeader()
-			s.c.advance(s.c.ttl + time.Hour) // The request of the first read expires.
-			m.beforeWrite = atCall(write, m.stop)
+			s.c.Advance(s.c.TTL + time.Hour) // The request of the first read expires.
+			m.BeforeWrite = runner.AtCall(write, m.Stop)
 			s.rotate("2")
-			s.c.advance(time.Minute)
-			if !m.stopped {
+			s.c.Advance(time.Minute)
+			if !m.Stopped {
 				s.Fatalf("the restart has no write %d", write)
 			}
 			s.startLeader()
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.expectRestarts(1)
 			s.expectFresh()
 		})
@@ -141,9 +144,9 @@ func TestAKillBeforeAnyWriteNeitherLosesNorRepeatsARestart(t *testing.T) {
 func TestAChangeRestartsEveryKindOnce(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.startLeader()
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 		s.rotate("2")
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(1)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 		s.expectFresh()
@@ -153,18 +156,18 @@ func TestAChangeRestartsEveryKindOnce(t *testing.T) {
 // I4: two leaders, two sources and two references lead to one request.
 func TestTwoLeadersMakeOneRequest(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
-		s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 5 })
-		s.c.write(mail, map[string]string{"b": contentMark + "-1"})
-		s.c.advance(time.Minute)
+		s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = 5 })
+		s.c.Write(simulator.Mail, map[string]string{"b": simulator.ContentMark + "-1"})
+		s.c.Advance(time.Minute)
 		s.startLeader()
-		s.c.startManager(40*time.Millisecond, 0)
-		s.c.advance(time.Minute)
+		s.c.StartManager(40*time.Millisecond, 0)
+		s.c.Advance(time.Minute)
 		s.rotate("2")
-		s.c.write(mail, map[string]string{"b": contentMark + "-2"})
-		s.c.advance(time.Hour)
+		s.c.Write(simulator.Mail, map[string]string{"b": simulator.ContentMark + "-2"})
+		s.c.Advance(time.Hour)
 		s.expectRestarts(1)
-		if len(s.c.objects.all("KickRequest")) != 1 {
-			s.Errorf("%d requests", len(s.c.objects.all("KickRequest")))
+		if len(s.c.Objects.All("KickRequest")) != 1 {
+			s.Errorf("%d requests", len(s.c.Objects.All("KickRequest")))
 		}
 	})
 }
@@ -186,10 +189,10 @@ func TestNoRestartWhileTheGateBlocks(t *testing.T) {
 			p.Schedule.Windows = []v1alpha1.Window{nightlyWindow}
 		}),
 		"invalid windows": policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{invalidWindow} }),
-		"paused":          func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.paused = true }) },
+		"paused":          func(s *scenario) { s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Paused = true }) },
 		"missing source": func(s *scenario) {
-			s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 4 })
-			s.c.remove(mail)
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = 4 })
+			s.c.Remove(simulator.Mail)
 		},
 		"quiet period": policy(func(p *v1alpha1.KickPolicySpec) {
 			day := &v1alpha1.Duration{Duration: 24 * time.Hour}
@@ -199,19 +202,19 @@ func TestNoRestartWhileTheGateBlocks(t *testing.T) {
 	for name, closes := range gates {
 		t.Run(name, func(t *testing.T) {
 			forEachKind(t, func(s *scenario) {
-				if name == "paused" && s.w.key.kind != v1alpha1.Deployment {
+				if name == "paused" && s.w.Key.Kind != v1alpha1.Deployment {
 					s.Skip("only Deployments are paused")
 				}
-				s.c.write(mail, map[string]string{"a": contentMark + "-1"})
+				s.c.Write(simulator.Mail, map[string]string{"a": simulator.ContentMark + "-1"})
 				s.startLeader()
-				s.c.advance(time.Minute)
+				s.c.Advance(time.Minute)
 				closes(s)
-				s.c.advance(time.Minute)
+				s.c.Advance(time.Minute)
 				s.rotate("2")
-				s.c.advance(2 * time.Hour)
+				s.c.Advance(2 * time.Hour)
 				s.expectRestarts(0)
-				if r := s.c.objects.request(s.w.key); r.Status.Phase.Terminal() {
-					s.Errorf("%s/%s while the gate blocks", r.Status.Phase, reasonOf(&r.Status))
+				if r := s.c.Objects.Request(s.w.Key); r.Status.Phase.Terminal() {
+					s.Errorf("%s/%s while the gate blocks", r.Status.Phase, simulator.ReasonOf(&r.Status))
 				}
 			})
 		})
@@ -221,29 +224,37 @@ func TestNoRestartWhileTheGateBlocks(t *testing.T) {
 // I6: one change causes one restart, however often the change is delivered, whatever else is written, and even if the request is deleted.
 func TestOneChangeIsOneRestart(t *testing.T) {
 	noise := map[string]func(*scenario){
-		"annotations":            func(s *scenario) { s.c.annotate(db, true) },
-		"the same content again": func(s *scenario) { s.c.remove(db); s.c.write(db, map[string]string{"a": contentMark + "-2"}) },
-		"another leader":         func(s *scenario) { s.c.managers[0].stop(); s.startLeader() },
-		"the request is deleted": func(s *scenario) { s.w.deleteRequest() },
+		"annotations": func(s *scenario) { s.c.Annotate(simulator.DB, true) },
+		"the same content again": func(s *scenario) {
+			s.c.Remove(simulator.DB)
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
+		},
+		"another leader":         func(s *scenario) { s.c.Managers[0].Stop(); s.startLeader() },
+		"the request is deleted": func(s *scenario) { s.w.DeleteRequest() },
 		"the ledger is lost": func(s *scenario) {
-			s.c.managers[0].stop()
-			s.c.loseLedger()
+			s.c.Managers[0].Stop()
+			s.c.LoseLedger()
 			s.startLeader()
 		},
-		"scaling":                   func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 5 }); s.w.resync() },
-		"a Pod is lost":             func(s *scenario) { s.w.deletePod(s.w.live()[0]); s.w.resync() },
-		"a new policy selects it":   func(s *scenario) { s.c.editPolicy("more", func(*v1alpha1.KickPolicySpec) {}) },
-		"somebody else restarts it": func(s *scenario) { s.w.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "2100-01-01T00:00:00Z" }) },
+		"scaling": func(s *scenario) {
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 5 })
+			s.w.Resync()
+		},
+		"a Pod is lost":           func(s *scenario) { s.w.DeletePod(s.w.Live()[0]); s.w.Resync() },
+		"a new policy selects it": func(s *scenario) { s.c.EditPolicy("more", func(*v1alpha1.KickPolicySpec) {}) },
+		"somebody else restarts it": func(s *scenario) {
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Stamp = "2100-01-01T00:00:00Z" })
+		},
 	}
 	for name, makes := range noise {
 		t.Run(name, func(t *testing.T) {
 			forEachKind(t, func(s *scenario) {
 				s.startLeader()
-				s.c.advance(time.Minute)
+				s.c.Advance(time.Minute)
 				s.rotate("2")
-				s.c.advance(time.Minute)
+				s.c.Advance(time.Minute)
 				makes(s)
-				s.c.advance(12 * time.Hour)
+				s.c.Advance(12 * time.Hour)
 				s.expectRestarts(1)
 				s.expectFresh()
 			})
@@ -255,18 +266,18 @@ func TestOneChangeIsOneRestart(t *testing.T) {
 func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		m := s.startLeader()
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 		s.rotate("2")
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 		s.expectRestarts(1)
-		shown := encode(s.c.objects.request(s.w.key))
-		record := m.ledger.Get(sourceKey(db))
+		shown := must.JSON(s.c.Objects.Request(s.w.Key))
+		record := m.Ledger.Get(runner.SourceKey(simulator.DB))
 		key, known := record.Keys.Get("a")
 		if !known {
 			s.Error("the key is not in the ledger")
 		}
 		for _, digest := range [][]byte{record.Fingerprint, key.Digest} {
-			if bytes.Contains(shown, bytes.Trim(encode(digest), `"`)) {
+			if bytes.Contains(shown, bytes.Trim(must.JSON(digest), `"`)) {
 				s.Errorf("the request shows a digest: %s", shown)
 			}
 		}
@@ -277,16 +288,16 @@ func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
 func TestAWorkloadAfterItsSourcesHasNoRequest(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.startLeader()
-		s.c.advance(time.Minute)
-		s.c.deleteWorkload(s.w)
-		s.c.advance(time.Minute)
-		s.w = s.c.create(s.w.key.kind, "later", workloadSpec{replicas: 2}, fastTiming)
-		s.c.advance(time.Hour)
-		if len(s.c.objects.all("KickRequest")) != 0 {
-			s.Errorf("%d requests", len(s.c.objects.all("KickRequest")))
+		s.c.Advance(time.Minute)
+		s.c.DeleteWorkload(s.w)
+		s.c.Advance(time.Minute)
+		s.w = s.c.Create(s.w.Key.Kind, "later", simulator.WorkloadSpec{Replicas: 2}, simulator.FastTiming)
+		s.c.Advance(time.Hour)
+		if len(s.c.Objects.All("KickRequest")) != 0 {
+			s.Errorf("%d requests", len(s.c.Objects.All("KickRequest")))
 		}
 		s.rotate("2")
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 		s.expectRestarts(1)
 	})

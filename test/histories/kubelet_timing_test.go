@@ -8,25 +8,26 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // These scenarios were seen on a real node. The judge checks each reported success against what the containers have read.
 
 // runSinglePod scales the scenario's workload to one Pod with the given layout, and starts a leader.
 func (s *scenario) runSinglePod(layout int) {
-	s.w.updateSpec(func(spec *workloadSpec) {
-		spec.replicas = 1
-		spec.id.layout = layout
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) {
+		spec.Replicas = 1
+		spec.ID.Layout = layout
 	})
 	s.startLeader()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 }
 
 // replacePod deletes the only Pod, and lets some time pass.
 func (s *scenario) replacePod(then time.Duration) {
-	s.w.deletePod(s.w.live()[0])
-	s.w.resync()
-	s.c.advance(then)
+	s.w.DeletePod(s.w.Live()[0])
+	s.w.Resync()
+	s.c.Advance(then)
 }
 
 func (s *scenario) suspend(suspended bool) {
@@ -36,7 +37,7 @@ func (s *scenario) suspend(suspended bool) {
 // expectOneRestartFixes advances the clock by an hour, in which one restart has to deliver all changes.
 func (s *scenario) expectOneRestartFixes() {
 	s.Helper()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(1)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 	s.expectFresh()
@@ -45,7 +46,7 @@ func (s *scenario) expectOneRestartFixes() {
 func TestAChangeBetweenTheEnvironmentAndTheStartIsNotLost(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.runSinglePod(0)
-		s.w.timing.create = 3500 * time.Millisecond
+		s.w.Timing.Create = 3500 * time.Millisecond
 		s.replacePod(0)
 		s.rotate("2")
 		s.expectOneRestartFixes()
@@ -54,12 +55,12 @@ func TestAChangeBetweenTheEnvironmentAndTheStartIsNotLost(t *testing.T) {
 
 func TestAContainerThatRunsUnreportedGetsItsChange(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.OnDelete = true })
 	s.runSinglePod(0)
-	s.w.timing.postStart = 30 * time.Second
+	s.w.Timing.PostStart = 30 * time.Second
 	s.replacePod(8 * time.Second)
 	s.rotate("2")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseExecuting)
 	s.replacePod(0)
 	s.expectOneRestartFixes()
@@ -69,12 +70,12 @@ func TestAContainerThatRestartsAfterALongGracePeriodGetsNewFiles(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.runSinglePod(2)
 		s.suspend(true)
-		s.w.timing.kill = 150 * time.Second
-		p := s.w.live()[0]
-		p.hang(p.containers[0])
-		s.c.advance(10 * time.Second)
+		s.w.Timing.Kill = 150 * time.Second
+		p := s.w.Live()[0]
+		p.Hang(p.Containers[0])
+		s.c.Advance(10 * time.Second)
 		s.rotate("2")
-		s.c.advance(5 * time.Minute)
+		s.c.Advance(5 * time.Minute)
 		s.suspend(false)
 		s.expectOneRestartFixes()
 	})
@@ -84,11 +85,11 @@ func TestASubPathThatWasMissingNeedsANewPod(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.runSinglePod(9)
 		s.suspend(true)
-		s.c.write(mail, map[string]string{"a": contentMark})
-		s.c.advance(5 * time.Minute)
-		p := s.w.live()[0]
-		p.crash(p.containers[0])
-		s.c.advance(time.Minute)
+		s.c.Write(simulator.Mail, map[string]string{"a": simulator.ContentMark})
+		s.c.Advance(5 * time.Minute)
+		p := s.w.Live()[0]
+		p.Crash(p.Containers[0])
+		s.c.Advance(time.Minute)
 		s.suspend(false)
 		s.expectOneRestartFixes()
 	})
@@ -96,13 +97,13 @@ func TestASubPathThatWasMissingNeedsANewPod(t *testing.T) {
 
 func TestRecreatedImmutableSourceIsReportedAsUnverified(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	s.c.immutable[db] = true
-	s.c.annotate(db, false)
+	s.c.Immutable[simulator.DB] = true
+	s.c.Annotate(simulator.DB, false)
 	s.runSinglePod(0)
 	s.rotate("2")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(1)
-	if message := s.c.objects.request(s.w.key).Status.Ready().Message; !strings.Contains(message, "immutable") {
+	if message := s.c.Objects.Request(s.w.Key).Status.Ready().Message; !strings.Contains(message, "immutable") {
 		s.Errorf("the request ends with %q", message)
 	}
 }
@@ -120,20 +121,20 @@ func TestRecreatedImmutableSourceStaysUnverifiedWhileItIsMissing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
-			s.c.immutable[db] = true
-			s.c.annotate(db, false)
-			s.c.write(mail, map[string]string{"a": contentMark})
-			s.c.advance(time.Minute)
+			s.c.Immutable[simulator.DB] = true
+			s.c.Annotate(simulator.DB, false)
+			s.c.Write(simulator.Mail, map[string]string{"a": simulator.ContentMark})
+			s.c.Advance(time.Minute)
 			s.runSinglePod(test.layout)
 			s.suspend(test.suspended)
-			s.w.timing.stuck = true
+			s.w.Timing.Stuck = true
 			s.rotate("2")
-			s.c.advance(30 * time.Second)
-			s.c.remove(db)
-			s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
-			s.c.advance(5 * time.Minute)
+			s.c.Advance(30 * time.Second)
+			s.c.Remove(simulator.DB)
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 0 })
+			s.c.Advance(5 * time.Minute)
 			s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
-			if message := s.c.objects.request(s.w.key).Status.Ready().Message; !strings.Contains(message, "immutable") {
+			if message := s.c.Objects.Request(s.w.Key).Status.Ready().Message; !strings.Contains(message, "immutable") {
 				s.Errorf("the request ends with %q", message)
 			}
 		})
@@ -143,10 +144,10 @@ func TestRecreatedImmutableSourceStaysUnverifiedWhileItIsMissing(t *testing.T) {
 func TestAPodWithoutANodeNeedsNoRestart(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.runSinglePod(0)
-		s.w.timing.schedule = time.Hour
+		s.w.Timing.Schedule = time.Hour
 		s.replacePod(time.Minute)
 		s.rotate("2")
-		s.c.advance(2 * time.Hour)
+		s.c.Advance(2 * time.Hour)
 		s.expectRestarts(0)
 		s.expectFresh()
 	})
@@ -155,27 +156,27 @@ func TestAPodWithoutANodeNeedsNoRestart(t *testing.T) {
 func TestPodScheduledAfterAChangeNeedsNoRestart(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.runSinglePod(0)
-		s.c.managers[0].stop()
-		s.w.timing.schedule = time.Hour
+		s.c.Managers[0].Stop()
+		s.w.Timing.Schedule = time.Hour
 		s.replacePod(time.Minute)
 		s.rotate("2")
-		s.c.advance(2 * time.Hour)
+		s.c.Advance(2 * time.Hour)
 		s.startLeader()
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(0)
 	})
 }
 
 func TestAPodThatHasWaitedForItsSourceOrKeyNeedsNoRestart(t *testing.T) {
-	for name, before := range map[string]map[string]string{"source": nil, "key": {"b": contentMark}} {
+	for name, before := range map[string]map[string]string{"source": nil, "key": {"b": simulator.ContentMark}} {
 		t.Run(name, func(t *testing.T) {
 			forEachKind(t, func(s *scenario) {
 				if before != nil {
-					s.c.write(cfg, before)
+					s.c.Write(simulator.Config, before)
 				}
 				s.runSinglePod(3)
-				s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
-				s.c.advance(time.Hour)
+				s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark, "b": simulator.ContentMark})
+				s.c.Advance(time.Hour)
 				s.expectRestarts(0)
 				s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 			})
@@ -184,20 +185,20 @@ func TestAPodThatHasWaitedForItsSourceOrKeyNeedsNoRestart(t *testing.T) {
 }
 
 func TestManualRestartReplacesAPodThatDoesNotRun(t *testing.T) {
-	for name, breakPod := range map[string]func(*timing){
-		"it has no node":        func(p *timing) { p.schedule = 24 * time.Hour },
-		"it pulls its image":    func(p *timing) { p.pull = 24 * time.Hour },
-		"it hangs in a hook":    func(p *timing) { p.postStart = 24 * time.Hour },
-		"it does not get ready": func(p *timing) { p.startup = 24 * time.Hour },
+	for name, breakPod := range map[string]func(*simulator.Timing){
+		"it has no node":        func(p *simulator.Timing) { p.Schedule = 24 * time.Hour },
+		"it pulls its image":    func(p *simulator.Timing) { p.Pull = 24 * time.Hour },
+		"it hangs in a hook":    func(p *simulator.Timing) { p.PostStart = 24 * time.Hour },
+		"it does not get ready": func(p *simulator.Timing) { p.Startup = 24 * time.Hour },
 	} {
 		t.Run(name, func(t *testing.T) {
 			forEachKind(t, func(s *scenario) {
 				s.runSinglePod(0)
-				breakPod(&s.w.timing)
+				breakPod(&s.w.Timing)
 				s.replacePod(time.Minute)
-				s.w.timing = fastTiming
-				s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
-				s.c.advance(15 * time.Second)
+				s.w.Timing = simulator.FastTiming
+				s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice"})
+				s.c.Advance(15 * time.Second)
 				s.expectRestarts(1)
 				s.expectOneRestartFixes()
 			})
@@ -211,11 +212,11 @@ func TestAStuckRestartFailsAtItsDeadline(t *testing.T) {
 			p.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: time.Minute}
 		})
 		s.runSinglePod(0)
-		s.w.timing.stuck = true
+		s.w.Timing.Stuck = true
 		s.rotate("2")
-		s.c.advance(59 * time.Second)
+		s.c.Advance(59 * time.Second)
 		s.expectPhase(v1alpha1.PhaseExecuting)
-		s.c.advance(5 * time.Second)
+		s.c.Advance(5 * time.Second)
 		s.expectPhase(v1alpha1.PhaseFailed)
 	})
 }
@@ -223,11 +224,11 @@ func TestAStuckRestartFailsAtItsDeadline(t *testing.T) {
 func TestARestartEndsWithItsLastOldPod(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.runSinglePod(0)
-		s.w.timing.stop = 70 * time.Second
+		s.w.Timing.Stop = 70 * time.Second
 		s.rotate("2")
-		s.c.advance(70 * time.Second)
+		s.c.Advance(70 * time.Second)
 		s.expectPhase(v1alpha1.PhaseExecuting)
-		s.c.advance(5 * time.Second)
+		s.c.Advance(5 * time.Second)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 	})
 }
@@ -235,14 +236,14 @@ func TestARestartEndsWithItsLastOldPod(t *testing.T) {
 // KICK reads only the second value, and cannot know which one the container has.
 func TestAPodThatHasWaitedForAKeyWithTwoValuesIsRestarted(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
-		s.c.write(cfg, map[string]string{"b": contentMark})
+		s.c.Write(simulator.Config, map[string]string{"b": simulator.ContentMark})
 		s.runSinglePod(3)
-		s.c.managers[0].stop()
-		s.c.startManager(time.Minute, 0)
-		s.c.advance(time.Hour)
-		s.c.write(cfg, map[string]string{"a": contentMark + "-1", "b": contentMark})
-		s.c.write(cfg, map[string]string{"a": contentMark + "-2", "b": contentMark})
-		s.c.advance(time.Hour)
+		s.c.Managers[0].Stop()
+		s.c.StartManager(time.Minute, 0)
+		s.c.Advance(time.Hour)
+		s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark + "-1", "b": simulator.ContentMark})
+		s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark + "-2", "b": simulator.ContentMark})
+		s.c.Advance(time.Hour)
 		s.expectRestarts(1)
 	})
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/wait"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // In these tests KICK reads a write late, because it is down or its watch lags.
@@ -20,25 +22,25 @@ import (
 // stopLeaderAfterFirstRead lets KICK read the sources, and then stops it.
 func (s *scenario) stopLeaderAfterFirstRead() {
 	leader := s.startLeader()
-	s.c.advance(time.Minute)
-	leader.stop()
+	s.c.Advance(time.Minute)
+	leader.Stop()
 }
 
 func (s *scenario) writeTwiceInOneSecond() {
-	s.c.write(db, map[string]string{"a": contentMark + "-2"})
-	s.c.write(db, map[string]string{"a": contentMark + "-3"})
-	s.c.trace.hazard(db)
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-3"})
+	s.c.Trace.Hazard(simulator.DB)
 }
 
 func TestALaterDeployDoesNotCoverAWriteWithoutATimestamp(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.stopLeaderAfterFirstRead()
 	s.writeTwiceInOneSecond()
-	s.c.advance(5 * time.Second)
+	s.c.Advance(5 * time.Second)
 	s.deployImage(false)
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.startLeader()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(1)
 	s.expectFresh()
 }
@@ -50,28 +52,30 @@ func TestAChangeThatIsReadLateStaysWithTheReleaseOfItsRollout(t *testing.T) {
 	}{
 		"two writes in one second": {(*scenario).writeTwiceInOneSecond, time.Minute},
 		"a write and a removal": {func(s *scenario) {
-			s.c.write(db, map[string]string{"a": contentMark + "-2", "b": contentMark})
-			s.c.write(db, map[string]string{"a": contentMark + "-2"})
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2", "b": simulator.ContentMark})
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
 		}, time.Minute},
-		"a renamed key": {func(s *scenario) { s.c.write(db, map[string]string{"a": contentMark + "-2", "c": contentMark}) }, time.Hour},
+		"a renamed key": {func(s *scenario) {
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2", "c": simulator.ContentMark})
+		}, time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newArgoScenario(t)
-			s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
-			s.c.advance(time.Minute)
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark, "b": simulator.ContentMark})
+			s.c.Advance(time.Minute)
 			s.stopLeaderAfterFirstRead()
 			restarts := s.restarts()
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 
 			tc.write(s)
 			s.deployImage(false)
-			s.c.advance(tc.down)
+			s.c.Advance(tc.down)
 			s.startLeader()
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.expectRestarts(restarts)
 			s.expectPhase(v1alpha1.PhaseWaitingForGate)
-			s.w.setReleasePhase(promoted)
-			s.c.advance(time.Hour)
+			s.w.SetReleasePhase(simulator.Promoted)
+			s.c.Advance(time.Hour)
 			s.expectFresh()
 		})
 	}
@@ -79,37 +83,37 @@ func TestAChangeThatIsReadLateStaysWithTheReleaseOfItsRollout(t *testing.T) {
 
 func TestARenamedKeyThatIsReadLateStaysWithItsFailedHelmUpgrade(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	s.c.write(cfg, map[string]string{"a": contentMark})
-	s.c.advance(time.Minute)
-	chart := s.c.installChart(map[sourceref.Source]bool{db: true}, s.w)
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
+	s.c.Advance(time.Minute)
+	chart := s.c.InstallChart(map[sourceref.Source]bool{simulator.DB: true}, s.w)
 	s.stopLeaderAfterFirstRead()
-	failing := upgrade{values: chart.currentValues(), pre: job{duration: 20 * time.Second, fails: true}}
-	failing.content[db] = map[string]string{"c": contentMark + "-2"}
-	failing.templates[s.w] = templateID{layout: s.w.spec.id.layout, image: 7}
-	chart.upgrade(failing)
-	s.c.advance(time.Hour)
+	failing := simulator.Upgrade{Values: chart.CurrentValues(), Pre: simulator.Job{Duration: 20 * time.Second, Fails: true}}
+	failing.Content[simulator.DB] = map[string]string{"c": simulator.ContentMark + "-2"}
+	failing.Templates[s.w] = simulator.TemplateID{Layout: s.w.Spec.ID.Layout, Image: 7}
+	chart.Upgrade(failing)
+	s.c.Advance(time.Hour)
 	s.startLeader()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(0)
 	s.expectStalled(v1alpha1.ReasonReleaseFailed, "revision 2")
 }
 
 func TestAWaitForARemovedKeyOutlastsACrashOfKICK(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark, "b": simulator.ContentMark})
 	s.stopLeaderAfterFirstRead()
-	s.c.advance(time.Hour)
-	s.c.write(db, map[string]string{"a": contentMark})
+	s.c.Advance(time.Hour)
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark})
 	polls := 0
 	sleep := func(context.Context, time.Duration) bool {
 		if polls++; polls == 3 {
 			s.startLeader()
 		}
-		s.c.advance(10 * time.Second)
+		s.c.Advance(10 * time.Second)
 		return polls < 25
 	}
-	query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db}
-	if err := wait.ForSource(quietCtx, s.c.pluginSession(io.Discard), query, wait.Options{StartedAt: s.c.now, Sleep: sleep}); err != nil {
+	query := scan.Query{In: connection.SingleNamespace(s.w.Key.Namespace()), Source: simulator.DB}
+	if err := wait.ForSource(runner.QuietContext, s.c.PluginSession(io.Discard), query, wait.Options{StartedAt: s.c.Now, Sleep: sleep}); err != nil {
 		t.Fatal(err)
 	}
 	s.expectFresh()
@@ -117,13 +121,13 @@ func TestAWaitForARemovedKeyOutlastsACrashOfKICK(t *testing.T) {
 
 func TestAScanDoesNotWaitForKICKBeyondItsDeadline(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	s.c.startManager(time.Minute, 0)
-	s.c.advance(time.Hour)
-	s.c.annotate(db, true)
-	ctx, cancel := context.WithTimeout(quietCtx, time.Minute) // The model's clock stands still, so a wait would never end.
+	s.c.StartManager(time.Minute, 0)
+	s.c.Advance(time.Hour)
+	s.c.Annotate(simulator.DB, true)
+	ctx, cancel := context.WithTimeout(runner.QuietContext, time.Minute) // The model's clock stands still, so a wait would never end.
 	defer cancel()
-	query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db, ReadDeadline: s.c.now.Add(-time.Second)}
-	report, err := scan.RunAfterRead(ctx, s.c.pluginSession(io.Discard), query)
+	query := scan.Query{In: connection.SingleNamespace(s.w.Key.Namespace()), Source: simulator.DB, ReadDeadline: s.c.Now.Add(-time.Second)}
+	report, err := scan.RunAfterRead(ctx, s.c.PluginSession(io.Discard), query)
 	if err != nil || report.Sources[0].State != scan.Unknown {
 		t.Errorf("got %+v, %v", report, err)
 	}
@@ -145,20 +149,20 @@ func TestAStrictWaitFailsIfKICKCouldNotReadTheOldValue(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
 			s.stopLeaderAfterFirstRead()
 			s.rotate("old")
-			s.c.advance(10 * time.Second)
-			since := s.c.now
+			s.c.Advance(10 * time.Second)
+			since := s.c.Now
 			for _, value := range tc.values {
 				s.rotate(value)
 			}
-			s.c.advance(tc.downtime)
+			s.c.Advance(tc.downtime)
 			s.stopLeaderAfterFirstRead()
 			s.startLeader() // This leader has only the ledger.
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.expectStrictWait(since, tc.want)
 
-			since = s.c.now
+			since = s.c.Now
 			s.rotate("next")
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.expectStrictWait(since, "")
 		})
 	}
@@ -167,12 +171,12 @@ func TestAStrictWaitFailsIfKICKCouldNotReadTheOldValue(t *testing.T) {
 // expectStrictWait runs one check of a strict wait for the Secret db. want is a part of the error, empty for a success.
 func (s *scenario) expectStrictWait(since time.Time, want string) {
 	s.Helper()
-	query := scan.Query{In: connection.SingleNamespace(s.w.key.namespace()), Source: db}
-	ctx, cancel := context.WithCancel(quietCtx)
+	query := scan.Query{In: connection.SingleNamespace(s.w.Key.Namespace()), Source: simulator.DB}
+	ctx, cancel := context.WithCancel(runner.QuietContext)
 	defer cancel()
 	giveUp := func(context.Context, time.Duration) bool { cancel(); return false }
-	options := wait.Options{StartedAt: s.c.now, Since: since, Strict: true, Sleep: giveUp}
-	err := wait.ForSource(ctx, s.c.pluginSession(io.Discard), query, options)
+	options := wait.Options{StartedAt: s.c.Now, Since: since, Strict: true, Sleep: giveUp}
+	err := wait.ForSource(ctx, s.c.PluginSession(io.Discard), query, options)
 	if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 		s.Errorf("got %v, want %q", err, want)
 	}
@@ -191,20 +195,20 @@ func TestAStrictWaitFailsIfTheOldValueWasDeletedUnread(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
-			leader := s.c.startManager(tc.latency, 0)
-			s.c.advance(time.Hour)
+			leader := s.c.StartManager(tc.latency, 0)
+			s.c.Advance(time.Hour)
 			if tc.down {
-				leader.stop()
+				leader.Stop()
 			}
 			s.rotate("old")
-			s.c.advance(10 * time.Second)
-			since := s.c.now
-			s.c.remove(db)
+			s.c.Advance(10 * time.Second)
+			since := s.c.Now
+			s.c.Remove(simulator.DB)
 			s.rotate(tc.value)
 			if tc.down {
 				s.startLeader()
 			}
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.expectStrictWait(since, tc.want)
 		})
 	}
@@ -215,17 +219,17 @@ func TestAStrictWaitSeesARollbackThatLeftNoTimestamp(t *testing.T) {
 	for downtime, want := range map[time.Duration]string{time.Minute: "went back to an earlier value", time.Hour: "has not seen"} {
 		s := newScenario(t, v1alpha1.Deployment, 1)
 		leader := s.startLeader()
-		s.c.advance(time.Hour + s.c.second().Sub(s.c.now))
-		since := s.c.now
-		s.c.write(db, map[string]string{"a": contentMark + "-2"})
-		s.c.advance(500 * time.Millisecond)
-		leader.stop()
+		s.c.Advance(time.Hour + s.c.Second().Sub(s.c.Now))
+		since := s.c.Now
+		s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
+		s.c.Advance(500 * time.Millisecond)
+		leader.Stop()
 		for _, value := range []string{"old", "new", "old"} {
-			s.c.write(db, map[string]string{"a": contentMark + "-" + value})
+			s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-" + value})
 		}
-		s.c.advance(downtime)
+		s.c.Advance(downtime)
 		s.startLeader()
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectStrictWait(since, want)
 	}
 }
@@ -234,16 +238,16 @@ func TestAStrictWaitSeesARollbackThatLeftNoTimestamp(t *testing.T) {
 func TestAPodThatStartedDuringALongDowntimeIsRestartedAfterARevert(t *testing.T) {
 	for name, laterWrite := range map[string]func(*scenario){
 		"another value": func(s *scenario) { s.rotate("3") },
-		"an annotation": func(s *scenario) { s.c.annotate(db, true) },
+		"an annotation": func(s *scenario) { s.c.Annotate(simulator.DB, true) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
 			s.stopLeaderAfterFirstRead()
 			s.rotate("2")
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.replacePod(time.Minute)
 			laterWrite(s)
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.rotate("1")
 			s.startLeader()
 			s.expectOneRestartFixes()
@@ -256,11 +260,11 @@ func TestAStrictWaitDoesNotTakeAnEarlierWriteForTheRotation(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.stopLeaderAfterFirstRead()
 	s.writeTwiceInOneSecond()
-	s.c.advance(10 * time.Second)
-	since := s.c.now
-	s.c.advance(10 * time.Second)
+	s.c.Advance(10 * time.Second)
+	since := s.c.Now
+	s.c.Advance(10 * time.Second)
 	s.startLeader()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectStrictWait(since, "has not seen every write")
 }
 
@@ -269,16 +273,16 @@ func TestAnotherRotationRemovesAValueThatKICKHasNotSeen(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.stopLeaderAfterFirstRead()
 	s.rotate("old")
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.replacePod(time.Minute)
 	s.rotate("1")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.startLeader()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 
-	since := s.c.now
+	since := s.c.Now
 	s.rotate("new")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectStrictWait(since, "")
 	s.expectFresh()
 }
@@ -288,15 +292,15 @@ func TestANewLeaderReportsNoSuccessBeforeItHasReadTheLastWrite(t *testing.T) {
 	for seed := range uint64(8) {
 		s := newScenario(t, v1alpha1.Deployment, seed)
 		leader := s.startLeader()
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 		s.rotate("2")
-		s.c.advance(time.Second)
-		leader.stop()
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Second)
+		leader.Stop()
+		s.c.Advance(time.Minute)
 		s.rotate("3")
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 		s.startLeader()
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(2)
 	}
 }

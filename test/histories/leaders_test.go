@@ -10,6 +10,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/testing/skip"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // I2, I4, I6: two managers both believe that they are the leader. Each of their API calls takes a random time, so the calls interleave with
@@ -28,38 +30,38 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range 90 {
-				s := newScenario(t, builtinKinds[seed%len(builtinKinds)], uint64(seed))
-				delay := func() time.Duration { return delays[s.c.random.IntN(len(delays))] }
-				first := s.c.startManager(delay(), 0)
-				s.c.startManager(delay(), 0)
-				s.c.advance(s.c.ttl + time.Hour) // The request of the first read expires.
+				s := newScenario(t, simulator.BuiltinKinds[seed%len(simulator.BuiltinKinds)], uint64(seed))
+				delay := func() time.Duration { return delays[s.c.Random.IntN(len(delays))] }
+				first := s.c.StartManager(delay(), 0)
+				s.c.StartManager(delay(), 0)
+				s.c.Advance(s.c.TTL + time.Hour) // The request of the first read expires.
 				if tc.restarted {
 					s.rotate("before")
-					s.c.advance(time.Hour)
+					s.c.Advance(time.Hour)
 				}
-				crash := atCall(1+s.c.random.IntN(10), func() { first.stop(); s.startLeader() })
-				for _, m := range s.c.managers {
-					m.beforeWrite = func() {
-						m.stall(delay())
+				crash := runner.AtCall(1+s.c.Random.IntN(10), func() { first.Stop(); s.startLeader() })
+				for _, m := range s.c.Managers {
+					m.BeforeWrite = func() {
+						m.Stall(delay())
 						if tc.crash && m == first {
 							crash()
 						}
 					}
-					m.beforeRead = m.beforeWrite
+					m.BeforeRead = m.BeforeWrite
 				}
 				before := s.restarts()
 				for i := range tc.changes {
 					s.rotate(fmt.Sprint("next", i))
-					s.c.advance(delay())
+					s.c.Advance(delay())
 				}
-				s.c.advance(time.Hour)
+				s.c.Advance(time.Hour)
 				if n := s.restarts() - before; n < 1 || n > tc.changes {
-					s.Fatalf("%s\nseed %d: %d restarts", s.c.recentLog(), seed, n)
+					s.Fatalf("%s\nseed %d: %d restarts", s.c.RecentLog(), seed, n)
 				}
 				s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
 				s.expectFresh()
-				if s.c.records().Get(sourceKey(db)).Pending {
-					s.Fatalf("%s\nseed %d: the change is still pending", s.c.recentLog(), seed)
+				if s.c.Records().Get(runner.SourceKey(simulator.DB)).Pending {
+					s.Fatalf("%s\nseed %d: the change is still pending", s.c.RecentLog(), seed)
 				}
 			}
 		})
@@ -73,19 +75,19 @@ func TestAFormerLeaderDoesNotEndARequestForAChangeThatItHasNotRead(t *testing.T)
 		s := newScenario(t, v1alpha1.Deployment, seed)
 		former := s.startLeader()
 		s.rotate("restarted")
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.suspend(true)
 		s.rotate("2")
-		s.c.advance(time.Minute)
-		former.queue("other work", func() { former.stall(3 * time.Minute) })
+		s.c.Advance(time.Minute)
+		former.Queue("other work", func() { former.Stall(3 * time.Minute) })
 		s.startLeader()
 		for _, value := range []string{"restarted", "2"} {
 			s.rotate(value)
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 		}
-		s.c.advance(2 * time.Hour)
+		s.c.Advance(2 * time.Hour)
 		s.suspend(false)
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(2)
 		s.expectFresh()
 	}
@@ -96,14 +98,14 @@ func TestALateWriteOfAFormerLeaderRestartsNothing(t *testing.T) {
 	for write := 1; write <= writesPerRestart; write++ {
 		forEachKind(t, func(s *scenario) {
 			m := s.startLeader()
-			s.c.advance(s.c.ttl + time.Hour)
-			m.beforeWrite = atCall(write, func() { m.stall(time.Hour) })
+			s.c.Advance(s.c.TTL + time.Hour)
+			m.BeforeWrite = runner.AtCall(write, func() { m.Stall(time.Hour) })
 			s.rotate("2")
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.startLeader()
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.rotate("3")
-			s.c.advance(2 * time.Hour)
+			s.c.Advance(2 * time.Hour)
 			s.expectRestarts(2)
 			s.expectPhase(v1alpha1.PhaseSucceeded)
 			s.expectFresh()
@@ -119,11 +121,11 @@ func TestASlowWriteDoesNotProlongAWait(t *testing.T) {
 			p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
 		})
 		m := s.startLeader()
-		s.c.advance(time.Minute)
-		quietUntil := s.c.now.Add(40 * time.Second)
-		m.beforeWrite = atCall(write, func() { m.stall(min(20*time.Second, max(0, quietUntil.Sub(s.c.now)))) })
+		s.c.Advance(time.Minute)
+		quietUntil := s.c.Now.Add(40 * time.Second)
+		m.BeforeWrite = runner.AtCall(write, func() { m.Stall(min(20*time.Second, max(0, quietUntil.Sub(s.c.Now)))) })
 		s.rotate("2")
-		s.c.advance(45 * time.Second)
+		s.c.Advance(45 * time.Second)
 		s.expectRestarts(1)
 	}
 }
@@ -135,14 +137,14 @@ func TestLongWaitHasOneEventAcrossLeaders(t *testing.T) {
 		s.rotate("2")
 		for range wait / (2 * time.Minute) {
 			m := s.startLeader()
-			s.c.advance(2 * time.Minute)
-			m.stop()
+			s.c.Advance(2 * time.Minute)
+			m.Stop()
 		}
 		s.startLeader()
 		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(1)
-		if got := slices.DeleteFunc(s.c.events, func(reason string) bool { return reason != "KickDelayed" }); len(got) != want {
+		if got := slices.DeleteFunc(s.c.Events, func(reason string) bool { return reason != "KickDelayed" }); len(got) != want {
 			t.Errorf("%d events for a wait of %s, want %d", len(got), wait, want)
 		}
 	}
@@ -154,39 +156,39 @@ func TestALaggingLeaderDoesNotKeepCreatingTheRequestOfADeletedWorkload(t *testin
 		s := newScenario(t, v1alpha1.Deployment, seed)
 		s.startLeader()
 		lagging := s.startLeader()
-		s.c.advance(time.Minute)
-		lagging.lastEventAt[string(v1alpha1.Deployment)] = s.c.now.Add(time.Minute)
+		s.c.Advance(time.Minute)
+		lagging.LastEventAt[string(v1alpha1.Deployment)] = s.c.Now.Add(time.Minute)
 		previous := s.w
-		s.c.orphan(previous)
-		withoutSources := workloadSpec{replicas: 3, paused: true, id: templateID{layout: 8}}
-		s.w = s.c.create(previous.key.kind, previous.key.name, withoutSources, fastTiming)
-		s.w.adoptPods(previous)
+		s.c.Orphan(previous)
+		withoutSources := simulator.WorkloadSpec{Replicas: 3, Paused: true, ID: simulator.TemplateID{Layout: 8}}
+		s.w = s.c.Create(previous.Key.Kind, previous.Key.Name, withoutSources, simulator.FastTiming)
+		s.w.AdoptPods(previous)
 		s.rotate("2")
-		s.c.advance(time.Hour) // The simulation fails if a manager never comes to rest.
+		s.c.Advance(time.Hour) // The simulation fails if a manager never comes to rest.
 		s.expectRestarts(0)
 	}
 }
 
 func TestADeployThatANewLeaderTakesForARestartEntitlesToNoPlace(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	s.c.restartLimit = 1
-	other := s.c.create(v1alpha1.Deployment, "other", workloadSpec{replicas: 3}, fastTiming)
+	s.c.RestartLimit = 1
+	other := s.c.Create(v1alpha1.Deployment, "other", simulator.WorkloadSpec{Replicas: 3}, simulator.FastTiming)
 	leader := s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.rotate("2")
-	s.c.advance(time.Minute)
-	s.w.deleteRequest()
-	other.timing.startup = time.Minute
-	other.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "bob"})
-	s.c.advance(5 * time.Second)
-	s.w.timing.startup = time.Minute
+	s.c.Advance(time.Minute)
+	s.w.DeleteRequest()
+	other.Timing.Startup = time.Minute
+	other.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "bob"})
+	s.c.Advance(5 * time.Second)
+	s.w.Timing.Startup = time.Minute
 	s.deployImage(false)
-	leader.stop()
+	leader.Stop()
 	s.startLeader()
-	s.c.advance(5 * time.Second)
+	s.c.Advance(5 * time.Second)
 	s.askForRestart()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.expectRestarts(3)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(4)
 }

@@ -7,28 +7,29 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/testing/skip"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // withOnDeleteCanary returns a scenario an hour after a change, whose canary waits for somebody to delete its Pods.
-func withOnDeleteCanary(t *testing.T, kind v1alpha1.WorkloadKind, replicas int32, soak time.Duration) (*scenario, *workload) {
+func withOnDeleteCanary(t *testing.T, kind v1alpha1.WorkloadKind, replicas int32, soak time.Duration) (*scenario, *simulator.Workload) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	canary := s.c.create(kind, "canary", workloadSpec{replicas: replicas, onDelete: true}, fastTiming)
-	canary.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
-	canary.store()
+	canary := s.c.Create(kind, "canary", simulator.WorkloadSpec{Replicas: replicas, OnDelete: true}, simulator.FastTiming)
+	canary.Labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+	canary.Store()
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 		p.Restart.Canary = 1
 		p.Restart.CanarySoak = &v1alpha1.Duration{Duration: soak}
 	})
 	s.startLeader()
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.changeKey("a")
 	return s, canary
 }
 
-func (s *scenario) expectBlockedBy(canary *workload) {
+func (s *scenario) expectBlockedBy(canary *simulator.Workload) {
 	s.Helper()
-	if reason := reasonOf(&s.c.objects.request(canary.key).Status); reason != v1alpha1.ReasonRolloutBlocked || s.w.spec.id.stamp != "" {
-		s.Fatalf("%s\nthe canary is %s, and %s has restartedAt %q", s.c.recentLog(), reason, s.w.key, s.w.spec.id.stamp)
+	if reason := simulator.ReasonOf(&s.c.Objects.Request(canary.Key).Status); reason != v1alpha1.ReasonRolloutBlocked || s.w.Spec.ID.Stamp != "" {
+		s.Fatalf("%s\nthe canary is %s, and %s has restartedAt %q", s.c.RecentLog(), reason, s.w.Key, s.w.Spec.ID.Stamp)
 	}
 }
 
@@ -47,10 +48,10 @@ func TestTheSoakOfACanaryWithOnDeleteBeginsWithItsNewPods(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, canary := withOnDeleteCanary(t, tc.kind, 1, tc.soak)
 			replacePod := func(stuck bool) {
-				canary.timing.stuck = stuck
-				canary.deletePod(canary.live()[0])
-				canary.resync()
-				s.c.advance(time.Hour)
+				canary.Timing.Stuck = stuck
+				canary.DeletePod(canary.Live()[0])
+				canary.Resync()
+				s.c.Advance(time.Hour)
 			}
 
 			replacePod(true)
@@ -65,19 +66,19 @@ func TestACanaryWithOnDeleteWhoseFirstNewPodIsBrokenBlocksTheOthersLoudly(t *tes
 	for name, deleted := range map[string]int{"one Pod is deleted": 1, "all Pods are deleted": 3} {
 		t.Run(name, func(t *testing.T) {
 			s, canary := withOnDeleteCanary(t, v1alpha1.StatefulSet, 3, 15*time.Second)
-			canary.timing.stuck = true
-			for _, p := range canary.live()[:deleted] {
-				canary.deletePod(p)
+			canary.Timing.Stuck = true
+			for _, p := range canary.Live()[:deleted] {
+				canary.DeletePod(p)
 			}
-			canary.resync()
-			s.c.advance(time.Hour)
+			canary.Resync()
+			s.c.Advance(time.Hour)
 			s.expectBlockedBy(canary)
-			if requeststatus.Restarting(&s.c.objects.request(canary.key).Status) {
+			if requeststatus.Restarting(&s.c.Objects.Request(canary.Key).Status) {
 				t.Error("the canary counts toward the concurrency limits, and no deadline ends that")
 			}
 
-			canary.updateSpec(func(spec *workloadSpec) { spec.replicas = 0 })
-			s.c.advance(time.Hour)
+			canary.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 0 })
+			s.c.Advance(time.Hour)
 			s.expectCanaryFailed(s.w)
 		})
 	}

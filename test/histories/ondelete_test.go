@@ -12,6 +12,9 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/test/histories/judge"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
+	"github.com/kick-dev/kick/test/internal/must"
 )
 
 // forOnDelete runs a scenario a minute after KICK has restarted a workload with OnDelete for the given value.
@@ -19,12 +22,12 @@ func forOnDelete(t *testing.T, value string, run func(*scenario)) {
 	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.StatefulSet, v1alpha1.DaemonSet} {
 		t.Run(string(kind), func(t *testing.T) {
 			s := newScenario(t, kind, 1)
-			s.w.parallel = true
-			s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
+			s.w.Parallel = true
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.OnDelete = true })
 			s.startLeader()
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.rotate(value)
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			run(s)
 		})
 	}
@@ -32,11 +35,11 @@ func forOnDelete(t *testing.T, value string, run func(*scenario)) {
 
 // replaceOutdated is an operator that replaces each Pod of an outdated revision.
 func (s *scenario) replaceOutdated() {
-	s.c.advance(time.Minute)
-	for _, p := range s.w.live() {
-		if p.outdated() {
-			p.evict()
-			s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
+	for _, p := range s.w.Live() {
+		if p.Outdated() {
+			p.Evict()
+			s.c.Advance(time.Minute)
 		}
 	}
 }
@@ -46,7 +49,7 @@ func TestOnDeleteRestartsAgainOnceAStalePodHasTheCurrentRevision(t *testing.T) {
 		"a change": func(s *scenario) { s.rotate("3") },
 		"a revert": func(s *scenario) { s.rotate("1") },
 		"a manual restart": func(s *scenario) {
-			s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
+			s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice"})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -54,7 +57,7 @@ func TestOnDeleteRestartsAgainOnceAStalePodHasTheCurrentRevision(t *testing.T) {
 				s.replacePod(time.Minute)
 				s.suspend(true)
 				change(s)
-				s.c.advance(time.Hour)
+				s.c.Advance(time.Hour)
 				s.expectPhase(v1alpha1.PhaseWaitingForGate)
 				s.expectRestarts(1)
 				s.suspend(false)
@@ -81,7 +84,7 @@ func TestOnDeleteNeedsNoRestartWhileAllStalePodsAreOutdated(t *testing.T) {
 func TestOnDeleteClaimsNoReplacementAfterARevert(t *testing.T) {
 	forOnDelete(t, "2", func(s *scenario) {
 		s.rotate("1")
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 		if status := s.status(); strings.Contains(status.Ready().Message, "replaced") || status.History[0].Result != v1alpha1.ResultSuperseded {
 			s.Errorf("the status is %+v", status)
@@ -90,9 +93,9 @@ func TestOnDeleteClaimsNoReplacementAfterARevert(t *testing.T) {
 }
 
 func TestOnDeleteDoesNotSucceedWithABrokenPod(t *testing.T) {
-	forOnDelete(t, "2"+string(inOnePod+staysNotReady), func(s *scenario) {
+	forOnDelete(t, "2"+string(simulator.InOnePod+simulator.StaysNotReady), func(s *scenario) {
 		s.replaceOutdated()
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectStalled(v1alpha1.ReasonRolloutBlocked, "does not become ready")
 		s.rotate("3")
 		s.replaceOutdated()
@@ -104,16 +107,16 @@ func TestOnDeleteDoesNotSucceedWithABrokenPod(t *testing.T) {
 func (s *scenario) advice() string { return s.answer().ToDo.String() }
 
 func (s *scenario) answer() explain.Answer {
-	cluster := s.c.pluginSession(io.Discard).Cluster
-	target := must(cluster.Workload(quietCtx, queueKey(s.w.key)))
-	return explain.Of(must(must(inspect.New(quietCtx, cluster, namespace)).Gather(quietCtx, target))).Answer
+	cluster := s.c.PluginSession(io.Discard).Cluster
+	target := must.Value(cluster.Workload(runner.QuietContext, runner.QueueKey(s.w.Key)))
+	return explain.Of(must.Value(must.Value(inspect.New(runner.QuietContext, cluster, simulator.Namespace)).Gather(runner.QuietContext, target))).Answer
 }
 
 func TestOnDeleteRaisesNoAlarmWhenAReplacedPodFailsItsProbeBriefly(t *testing.T) {
 	forOnDelete(t, "2", func(s *scenario) {
 		s.forbidAlarms()
 		s.replacePod(time.Hour)
-		s.w.live()[2].failProbe(15 * time.Second)
+		s.w.Live()[2].FailProbe(15 * time.Second)
 		s.replaceOutdated()
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 	})
@@ -121,19 +124,19 @@ func TestOnDeleteRaisesNoAlarmWhenAReplacedPodFailsItsProbeBriefly(t *testing.T)
 
 func TestOnDeleteAdvisesNoDeletionWhileAPodIsMissing(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.onDelete = true })
-	s.w.makeFaulty(0)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.OnDelete = true })
+	s.w.MakeFaulty(0)
 	g := s.withLeader().scanBeforeRotation()
-	g.storeValue("2")
-	s.c.advance(time.Minute)
-	s.w.live()[2].evict()
-	s.c.advance(time.Minute)
+	g.StoreValue("2")
+	s.c.Advance(time.Minute)
+	s.w.Live()[2].Evict()
+	s.c.Advance(time.Minute)
 	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "keep the ready Pods, and fix or delete Pod web-0")
 	s.expectNoRevocation(g, "keep the ready Pods")
 	if advice := s.advice(); !strings.HasPrefix(advice, "keep the ready Pods") {
 		t.Errorf("explain advises: %s", advice)
 	}
-	clear(s.w.faulty)
+	clear(s.w.Faulty)
 	s.replaceOutdated()
 	s.expectRevocation(g)
 }
@@ -143,7 +146,7 @@ func TestOnDeleteAdvisesWaitingForTheLastNewPod(t *testing.T) {
 		s.replacePod(time.Minute)
 		s.replacePod(time.Minute)
 		before := s.advice()
-		s.w.timing.stuck = true
+		s.w.Timing.Stuck = true
 		s.replacePod(5 * time.Minute)
 		if after := s.advice(); !strings.HasPrefix(before, "delete") || !strings.HasPrefix(after, "keep the ready Pods") {
 			s.Errorf("explain advises %q, and then %q", before, after)
@@ -152,26 +155,26 @@ func TestOnDeleteAdvisesWaitingForTheLastNewPod(t *testing.T) {
 }
 
 func TestOnDeleteAdvisesDeletingAPodThatACorrectionWouldFix(t *testing.T) {
-	forOnDelete(t, "2"+string(staysNotReady), func(s *scenario) {
+	forOnDelete(t, "2"+string(simulator.StaysNotReady), func(s *scenario) {
 		s.replacePod(time.Minute)
-		unready := s.w.live()[2]
+		unready := s.w.Live()[2]
 		s.rotate("3")
-		s.c.advance(time.Minute)
-		s.expectMessage("old and not ready: " + unready.name)
-		if advice := s.advice(); !strings.HasPrefix(advice, "keep the ready Pods, and first delete those that are old and not ready: "+unready.name) {
+		s.c.Advance(time.Minute)
+		s.expectMessage("old and not ready: " + unready.Name)
+		if advice := s.advice(); !strings.HasPrefix(advice, "keep the ready Pods, and first delete those that are old and not ready: "+unready.Name) {
 			s.Errorf("explain advises %q", advice)
 		}
-		unready.evict()
+		unready.Evict()
 		s.replaceOutdated()
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 	})
 }
 
 func TestOnDeleteAdvisesKeepingAnUnreadyOldPodWhileANewOneCrashes(t *testing.T) {
-	forOnDelete(t, "2"+string(crashes), func(s *scenario) {
+	forOnDelete(t, "2"+string(simulator.Crashes), func(s *scenario) {
 		s.replacePod(5 * time.Minute)
-		s.w.live()[0].failProbe(10 * time.Second)
-		s.c.advance(3 * time.Second)
+		s.w.Live()[0].FailProbe(10 * time.Second)
+		s.c.Advance(3 * time.Second)
 		if advice := s.advice(); !strings.HasPrefix(advice, "keep the ready Pods") {
 			s.Errorf("explain advises %q", advice)
 		}
@@ -182,11 +185,11 @@ func TestOnDeleteWaitsForItsNewPodsIfAnOldOneHasTheValueAlready(t *testing.T) {
 	forOnDelete(t, "2", func(s *scenario) {
 		s.replaceOutdated()
 		s.suspend(true)
-		s.w.fragile = 2
-		s.rotate("3" + string(inOnePod+crashes))
+		s.w.Fragile = 2
+		s.rotate("3" + string(simulator.InOnePod+simulator.Crashes))
 		s.replacePod(time.Minute)
 		s.suspend(false)
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 		s.replacePod(time.Minute)
 		s.replacePod(time.Hour)
 		s.expectStalled(v1alpha1.ReasonRolloutBlocked, "does not become ready")
@@ -194,12 +197,12 @@ func TestOnDeleteWaitsForItsNewPodsIfAnOldOneHasTheValueAlready(t *testing.T) {
 }
 
 func TestTheJudgeRejectsASuccessBeforeABrokenPodHasStarted(t *testing.T) {
-	forOnDelete(t, "2"+string(crashes), func(s *scenario) {
-		s.w.timing.pull = time.Minute
+	forOnDelete(t, "2"+string(simulator.Crashes), func(s *scenario) {
+		s.w.Timing.Pull = time.Minute
 		s.replacePod(time.Second)
-		trace := s.c.trace
-		trace.Completions = []judge.Completion{{At: s.c.now, Workload: trace.stateOf(s.w)}}
-		s.c.advance(5 * time.Minute)
+		trace := s.c.Trace
+		trace.Completions = []judge.Completion{{At: s.c.Now, Workload: trace.StateOf(s.w)}}
+		s.c.Advance(5 * time.Minute)
 		if broken := trace.Broken(); len(broken) != 1 || !strings.HasPrefix(broken[0], "Sound Pods") {
 			s.Errorf("the judge says %q", broken)
 		}
@@ -210,10 +213,10 @@ func TestTheJudgeRejectsASuccessBeforeABrokenPodHasStarted(t *testing.T) {
 func TestOnDeleteRaisesNoAlarmWhileOrderedPodsStartSlowly(t *testing.T) {
 	forOnDelete(t, "2", func(s *scenario) {
 		s.forbidAlarms()
-		s.w.parallel = false
-		s.w.timing.startup = 3 * time.Minute
-		for _, p := range s.w.live() {
-			p.evict()
+		s.w.Parallel = false
+		s.w.Timing.Startup = 3 * time.Minute
+		for _, p := range s.w.Live() {
+			p.Evict()
 		}
 		s.expectOneRestartFixes()
 	})

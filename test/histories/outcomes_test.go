@@ -8,11 +8,13 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // This file has what happens around a restart, and how KICK reads it.
 
-func (s *scenario) status() *v1alpha1.KickRequestStatus { return &s.c.objects.request(s.w.key).Status }
+func (s *scenario) status() *v1alpha1.KickRequestStatus { return &s.c.Objects.Request(s.w.Key).Status }
 
 func (s *scenario) stalled() bool {
 	return meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionStalled)
@@ -22,32 +24,32 @@ func (s *scenario) stalled() bool {
 func slowRestart(t *testing.T) *scenario {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.startLeader()
-	s.w.timing.startup = time.Minute
+	s.w.Timing.Startup = time.Minute
 	s.rotate("2")
-	s.c.advance(45 * time.Second)
+	s.c.Advance(45 * time.Second)
 	s.expectRestarts(1)
 	return s
 }
 
-func (s *scenario) undo() { s.w.updateSpec(func(spec *workloadSpec) { spec.id.stamp = "" }) }
+func (s *scenario) undo() { s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Stamp = "" }) }
 
 func TestAPodMayWaitFiveMinutesForANode(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.startLeader()
-	s.w.timing.schedule = 8 * time.Minute
+	s.w.Timing.Schedule = 8 * time.Minute
 	s.rotate("2")
 	for range 28 {
-		if s.c.advance(10 * time.Second); s.stalled() {
-			t.Fatal(s.c.describeRequest(s.w))
+		if s.c.Advance(10 * time.Second); s.stalled() {
+			t.Fatal(s.c.DescribeRequest(s.w))
 		}
 	}
-	s.w.timing.schedule = time.Second
-	s.c.advance(90 * time.Second)
+	s.w.Timing.Schedule = time.Second
+	s.c.Advance(90 * time.Second)
 	s.expectStalled(v1alpha1.ReasonRolloutBlocked, "fix what blocks the new Pods")
 	if message := s.status().Ready().Message; strings.Contains(message, "undo") {
 		t.Errorf("an undo would end the restart: %s", message)
 	}
-	s.c.advance(5 * time.Minute)
+	s.c.Advance(5 * time.Minute)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 	s.expectRestarts(1)
 }
@@ -56,23 +58,23 @@ func TestARevertedCommitThatRestoresAPrunedSourceRestartsNothing(t *testing.T) {
 	const usesOthers = 7
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.startLeader()
-	s.c.advance(time.Minute)
-	s.w.timing.startup = 24 * time.Hour
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = usesOthers })
-	s.c.advance(time.Second)
-	restore := func() { s.c.write(db, map[string]string{"a": contentMark + "-1"}) }
-	s.c.remove(db)
-	s.c.advance(95 * time.Second)
+	s.c.Advance(time.Minute)
+	s.w.Timing.Startup = 24 * time.Hour
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = usesOthers })
+	s.c.Advance(time.Second)
+	restore := func() { s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-1"}) }
+	s.c.Remove(simulator.DB)
+	s.c.Advance(95 * time.Second)
 	restore()
-	s.w.timing.startup = time.Second
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = 0 })
-	s.c.advance(time.Hour)
+	s.w.Timing.Startup = time.Second
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = 0 })
+	s.c.Advance(time.Hour)
 	s.expectRestarts(0)
 
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id.layout = usesOthers })
-	s.c.remove(db)
-	s.c.advance(2 * time.Hour)
-	if record := s.c.records().Get(sourceKey(db)); record != nil {
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = usesOthers })
+	s.c.Remove(simulator.DB)
+	s.c.Advance(2 * time.Hour)
+	if record := s.c.Records().Get(runner.SourceKey(simulator.DB)); record != nil {
 		t.Errorf("no Pod uses the source any more, and its record stays: %+v", record)
 	}
 }
@@ -82,26 +84,26 @@ func TestOnlyAWriteThatMayBeAnUndoEndsARestart(t *testing.T) {
 		write func(*scenario)
 		undo  bool
 	}{
-		"Terraform scales up":           {func(s *scenario) { s.w.writeBack("terraform", "", 4) }, false},
-		"Terraform scales down":         {func(s *scenario) { s.w.writeBack("terraform", "", 2) }, false},
+		"Terraform scales up":           {func(s *scenario) { s.w.WriteBack("terraform", "", 4) }, false},
+		"Terraform scales down":         {func(s *scenario) { s.w.WriteBack("terraform", "", 2) }, false},
 		"kubectl rollout undo":          {(*scenario).undo, true},
-		"helm rollback, to fewer Pods":  {func(s *scenario) { s.w.writeBack("helm", "", 2) }, true},
-		"Terraform's Helm provider":     {func(s *scenario) { s.w.writeBack("terraform-provider-helm", "", 2) }, true},
-		"kubectl replace with a backup": {func(s *scenario) { s.w.writeBack("kubectl-replace", "", 2) }, true},
+		"helm rollback, to fewer Pods":  {func(s *scenario) { s.w.WriteBack("helm", "", 2) }, true},
+		"Terraform's Helm provider":     {func(s *scenario) { s.w.WriteBack("terraform-provider-helm", "", 2) }, true},
+		"kubectl replace with a backup": {func(s *scenario) { s.w.WriteBack("kubectl-replace", "", 2) }, true},
 		"an undo after Terraform has scaled": {func(s *scenario) {
-			s.w.writeBack("terraform", s.w.spec.id.stamp, 4)
-			s.c.advance(time.Second)
+			s.w.WriteBack("terraform", s.w.Spec.ID.Stamp, 4)
+			s.c.Advance(time.Second)
 			s.undo()
 		}, true},
 		"an undo while an autoscaler scales": {func(s *scenario) {
-			s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 4 })
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 4 })
 			s.undo()
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := slowRestart(t)
 			tc.write(s)
-			s.c.advance(20 * time.Minute)
+			s.c.Advance(20 * time.Minute)
 			if tc.undo {
 				s.expectStalled(v1alpha1.ReasonRolledBack, "kubectl kick restart")
 				s.expectRestarts(1)
@@ -116,15 +118,15 @@ func TestOnlyAWriteThatMayBeAnUndoEndsARestart(t *testing.T) {
 func TestAFailureEndsWhenNoStalePodIsLeft(t *testing.T) {
 	s := slowRestart(t)
 	s.undo()
-	for _, p := range s.w.live() {
-		if p.revision.id.stamp != "" {
+	for _, p := range s.w.Live() {
+		if p.Revision.ID.Stamp != "" {
 			continue
 		}
-		s.c.advance(5 * time.Minute)
+		s.c.Advance(5 * time.Minute)
 		s.expectPhase(v1alpha1.PhaseFailed)
-		p.evict()
+		p.Evict()
 	}
-	s.c.advance(5 * time.Minute)
+	s.c.Advance(5 * time.Minute)
 	s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 	s.expectRestarts(1)
 }
@@ -132,7 +134,7 @@ func TestAFailureEndsWhenNoStalePodIsLeft(t *testing.T) {
 // revertAtOnce is an operator that resets the template, for an hour.
 func (s *scenario) revertAtOnce() {
 	for range 3600 {
-		s.c.advance(time.Second)
+		s.c.Advance(time.Second)
 		s.undo()
 	}
 }
@@ -140,8 +142,8 @@ func (s *scenario) revertAtOnce() {
 func TestTheHistoryHasTheFailureOfTheRequest(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.startLeader()
-	s.w.timing.startup = time.Minute
-	s.w.timing.controller = 900 * time.Millisecond
+	s.w.Timing.Startup = time.Minute
+	s.w.Timing.Controller = 900 * time.Millisecond
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 		p.Restart.MinInterval = &v1alpha1.Duration{Duration: 30 * time.Second}
 	})
@@ -156,10 +158,10 @@ func TestTheHistoryHasTheFailureOfTheRequest(t *testing.T) {
 func TestAQuickUndoStandsIfTheNewPodCrashes(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.startLeader()
-	s.rotate("2" + string(crashes))
-	s.c.advance(20 * time.Second)
+	s.rotate("2" + string(simulator.Crashes))
+	s.c.Advance(20 * time.Second)
 	s.undo()
-	s.c.advance(20 * time.Minute)
+	s.c.Advance(20 * time.Minute)
 	s.expectStalled(v1alpha1.ReasonRolledBack, "kubectl kick restart")
 	s.expectRestarts(1)
 }

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/internal/kubectl/wait"
+	"github.com/kick-dev/kick/test/histories/generator"
 )
 
 // The judge checks each history after its end, from the trace alone. A clean history has no hazard, and so no excuse.
@@ -20,8 +21,8 @@ func checkPromises(t *testing.T, hostile bool) {
 	waits := map[wait.Result]int{}
 	excused := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		g := newGenerator(t, hostile)
-		trace, results := g.play(t)
+		g := generator.New(t, hostile)
+		trace, results := g.Play(t)
 		histories++
 		limited += min(trace.Limit, 1)
 		proceeds += len(trace.Proceeds)
@@ -38,7 +39,7 @@ func checkPromises(t *testing.T, hostile bool) {
 			promise, _, _ := strings.Cut(broken, ":")
 			excused[promise]++
 		}
-		g.playAftermath(t)
+		g.PlayAftermath(t)
 	})
 	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)

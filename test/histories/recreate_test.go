@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 func recreating(t *testing.T) *scenario {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.recreate = true })
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Recreate = true })
 	return s
 }
 
@@ -21,29 +23,29 @@ func TestRecreateKeepsItsPodsUntilADeadNodeIsGone(t *testing.T) {
 	}{
 		"before the eviction":         {downFor: time.Second},
 		"with a Pod that had crashed": {downFor: time.Second, crashed: true},
-		"during the grace period":     {downFor: evictionDelay + time.Second},
+		"during the grace period":     {downFor: simulator.EvictionDelay + time.Second},
 		"after the grace period":      {downFor: time.Hour},
 		"without permission on nodes": {downFor: time.Hour, forbidsNodes: true},
 		"… before the eviction":       {downFor: time.Second, forbidsNodes: true},
-		"… during the grace period":   {downFor: evictionDelay + time.Second, forbidsNodes: true},
+		"… during the grace period":   {downFor: simulator.EvictionDelay + time.Second, forbidsNodes: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := recreating(t).withLeader()
-			s.c.forbidsNodes = tc.forbidsNodes
+			s.c.ForbidsNodes = tc.forbidsNodes
 			if tc.crashed {
-				s.w.makeFaulty(0)
-				s.c.advance(time.Hour)
+				s.w.MakeFaulty(0)
+				s.c.Advance(time.Hour)
 			}
-			dead := s.w.nodeFor(0)
-			s.w.loseNode(dead)
-			clear(s.w.faulty)
-			s.c.advance(tc.downFor)
+			dead := s.w.NodeFor(0)
+			s.w.LoseNode(dead)
+			clear(s.w.Faulty)
+			s.c.Advance(tc.downFor)
 			s.rotate("2")
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.expectRestarts(0)
 			s.expectMessage(v1alpha1.ReasonEvictionBlocked)
-			s.expectMessage(dead.name)
-			s.w.replaceNode(dead)
+			s.expectMessage(dead.Name)
+			s.w.ReplaceNode(dead)
 			s.expectOneRestartFixes()
 		})
 	}
@@ -51,39 +53,39 @@ func TestRecreateKeepsItsPodsUntilADeadNodeIsGone(t *testing.T) {
 
 func TestRecreateBesideADeadNodeGetsTheValueIfTheUserDeletesThePods(t *testing.T) {
 	s := recreating(t).withLeader()
-	s.w.loseNode(s.w.nodeFor(0))
-	s.c.advance(time.Hour)
+	s.w.LoseNode(s.w.NodeFor(0))
+	s.c.Advance(time.Hour)
 	s.rotate("2")
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Minute)
 	s.expectMessage(v1alpha1.ReasonEvictionBlocked)
-	for _, p := range s.w.live() {
-		p.evict()
+	for _, p := range s.w.Live() {
+		p.Evict()
 	}
-	s.c.advance(10 * time.Minute)
+	s.c.Advance(10 * time.Minute)
 	s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 	s.expectRestarts(0)
 }
 
 func TestRecreateWaitsForTheDeadNodeOfAStartingPod(t *testing.T) {
 	s := recreating(t).withLeader()
-	s.w.timing.startup = 40 * time.Second
-	s.w.scaleTo(4)
-	s.c.advance(10 * time.Second)
-	s.w.loseNode(s.w.nodeFor(3))
-	s.c.advance(5 * time.Second)
+	s.w.Timing.Startup = 40 * time.Second
+	s.w.ScaleTo(4)
+	s.c.Advance(10 * time.Second)
+	s.w.LoseNode(s.w.NodeFor(3))
+	s.c.Advance(5 * time.Second)
 	s.rotate("2")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectRestarts(0)
 	s.expectMessage(v1alpha1.ReasonEvictionBlocked)
 }
 
 func TestAStatefulSetWithRecreateWaitsForADeadNode(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.recreate = true })
-	s.withLeader().w.loseNode(s.w.nodeFor(0))
-	s.c.advance(time.Hour)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Recreate = true })
+	s.withLeader().w.LoseNode(s.w.NodeFor(0))
+	s.c.Advance(time.Hour)
 	s.rotate("2")
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectMessage(v1alpha1.ReasonEvictionBlocked)
 	s.expectRestarts(0)
 }
@@ -91,12 +93,12 @@ func TestAStatefulSetWithRecreateWaitsForADeadNode(t *testing.T) {
 func TestThePluginAdvisesNoRestartThatADeadNodeWouldStop(t *testing.T) {
 	s := recreating(t).withLeader()
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true })
-	s.c.write(db, map[string]string{passwordKey: contentMark + "-1"})
-	s.w.loseNode(s.w.nodeFor(0))
+	s.c.Write(simulator.DB, map[string]string{runner.PasswordKey: simulator.ContentMark + "-1"})
+	s.w.LoseNode(s.w.NodeFor(0))
 	g := s.scanBeforeRotation()
-	g.storeValue("2")
+	g.StoreValue("2")
 	s.expectNoRevocation(g, "Recreate starts no Pod")
-	if strings.Contains(g.output.String(), "rollout restart") {
-		t.Errorf("the wait advises a restart: %s", &g.output)
+	if strings.Contains(g.Output.String(), "rollout restart") {
+		t.Errorf("the wait advises a restart: %s", &g.Output)
 	}
 }

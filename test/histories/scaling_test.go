@@ -5,24 +5,25 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // Pods start in 12 seconds, and an autoscaler adds one every 8.
 func TestScalingIsNoRollout(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.startLeader()
-		s.c.advance(time.Minute)
-		s.w.timing.startup = 12 * time.Second
+		s.c.Advance(time.Minute)
+		s.w.Timing.Startup = 12 * time.Second
 		grow := func() {
-			s.w.updateSpec(func(spec *workloadSpec) { spec.replicas++ })
-			s.c.advance(8 * time.Second)
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas++ })
+			s.c.Advance(8 * time.Second)
 		}
 		grow()
 		s.rotate("2")
 		grow()
 		s.expectRestarts(1)
 		grow()
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(1)
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 		s.expectFresh()
@@ -35,18 +36,18 @@ func TestAnAutoscalerDoesNotClearAStall(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 1)
 			s.startLeader()
-			s.c.advance(time.Minute)
-			s.w.timing.startup = 10 * time.Second
-			s.w.timing.controller = 200 * time.Millisecond
+			s.c.Advance(time.Minute)
+			s.w.Timing.Startup = 10 * time.Second
+			s.w.Timing.Controller = 200 * time.Millisecond
 			s.rotate("2")
 			if after > 0 {
-				s.c.advance(after)
+				s.c.Advance(after)
 			}
 			s.deployImage(true)
 			for i, replicas := range []int32{4, 3, 4, 3, 4, 3, 4, 3, 4, 3, 4, 3} {
-				s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = replicas })
+				s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = replicas })
 				for range 15 {
-					s.c.advance(time.Second)
+					s.c.Advance(time.Second)
 					if i >= 8 {
 						s.expectStalled(v1alpha1.ReasonRolloutBlocked, "ImagePullBackOff")
 					}
@@ -63,16 +64,16 @@ func TestTheDeadlineCountsFromTheEndOfARolloutThatLosesItsPod(t *testing.T) {
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 		p.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 3 * time.Minute}
 	})
-	s.w.timing.startup = 170 * time.Second
-	s.w.timing.stop = 10 * time.Minute
+	s.w.Timing.Startup = 170 * time.Second
+	s.w.Timing.Stop = 10 * time.Minute
 	s.rotate("2")
-	s.c.advance(100 * time.Second)
-	s.w.deletePod(s.w.live()[0])
-	s.w.resync()
-	s.c.advance(80 * time.Second)
-	s.w.timing.startup = 150 * time.Second
+	s.c.Advance(100 * time.Second)
+	s.w.DeletePod(s.w.Live()[0])
+	s.w.Resync()
+	s.c.Advance(80 * time.Second)
+	s.w.Timing.Startup = 150 * time.Second
 	s.replacePod(140 * time.Second)
 	s.expectPhase(v1alpha1.PhaseExecuting)
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }

@@ -12,22 +12,24 @@ import (
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/wait"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // runSixPods scales the workload to six Pods and starts KICK. Later Pods need the given time to become ready.
 func (s *scenario) runSixPods(startup time.Duration) {
-	s.w.updateSpec(func(spec *workloadSpec) { spec.replicas = 6 })
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 6 })
 	s.startLeader()
-	s.c.advance(time.Minute)
-	s.w.timing.startup = startup
+	s.c.Advance(time.Minute)
+	s.w.Timing.Startup = startup
 }
 
 // stallsWithin calls step every second, and reports whether the request was ever stalled.
 func (s *scenario) stallsWithin(d time.Duration, step func(second int)) (stalled bool) {
 	for second := range int(d.Seconds()) {
 		step(second)
-		s.c.advance(time.Second)
-		if r := s.c.objects.request(s.w.key); r != nil && meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionStalled) {
+		s.c.Advance(time.Second)
+		if r := s.c.Objects.Request(s.w.Key); r != nil && meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionStalled) {
 			stalled = true
 		}
 	}
@@ -36,10 +38,10 @@ func (s *scenario) stallsWithin(d time.Duration, step func(second int)) (stalled
 
 // exitOnce ends the first run of each container that is starting.
 func (s *scenario) exitOnce(int) {
-	for _, p := range s.w.live() {
-		for _, k := range p.containers {
-			if !p.ready && k.restarts == 0 {
-				p.crash(k)
+	for _, p := range s.w.Live() {
+		for _, k := range p.Containers {
+			if !p.Ready && k.Restarts == 0 {
+				p.Crash(k)
 			}
 		}
 	}
@@ -57,7 +59,7 @@ func TestPodsThatExitOnceAndBecomeReadyRaiseNoAlarm(t *testing.T) {
 		s.runSixPods(12 * time.Second)
 		s.rotate("2")
 		if s.stallsWithin(3*time.Minute, s.exitOnce) {
-			s.Errorf("%s\nthe request was stalled", s.c.recentLog())
+			s.Errorf("%s\nthe request was stalled", s.c.RecentLog())
 		}
 		s.expectPhase(v1alpha1.PhaseSucceeded)
 	})
@@ -67,10 +69,10 @@ func TestAPodThatKeepsCrashingBesideReadyPodsRaisesTheAlarm(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.runSixPods(12 * time.Second)
 		s.rotate("2")
-		s.c.advance(35 * time.Second)
-		broken := s.w.live()[len(s.w.live())-1]
-		s.stallsWithin(90*time.Second, func(int) { broken.crash(broken.containers[0]) })
-		s.expectStalled(v1alpha1.ReasonPodsCrashing, broken.name)
+		s.c.Advance(35 * time.Second)
+		broken := s.w.Live()[len(s.w.Live())-1]
+		s.stallsWithin(90*time.Second, func(int) { broken.Crash(broken.Containers[0]) })
+		s.expectStalled(v1alpha1.ReasonPodsCrashing, broken.Name)
 	})
 }
 
@@ -78,41 +80,41 @@ func TestARestartSucceedsAlthoughSomePodIsAlwaysStarting(t *testing.T) {
 	s := newScenario(t, v1alpha1.DaemonSet, 1)
 	s.runSixPods(20 * time.Second)
 	s.rotate("2")
-	s.c.advance(time.Second)
+	s.c.Advance(time.Second)
 	if s.stallsWithin(3*time.Minute, s.loseOldestPod) {
-		s.Errorf("%s\nthe request was stalled", s.c.recentLog())
+		s.Errorf("%s\nthe request was stalled", s.c.RecentLog())
 	}
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 	s.expectRestarts(1)
 	s.expectFresh()
 
-	ctx, giveUp := context.WithCancel(quietCtx)
+	ctx, giveUp := context.WithCancel(runner.QuietContext)
 	defer giveUp()
-	options := wait.Options{StartedAt: s.c.now, Strict: true, Sleep: func(context.Context, time.Duration) bool {
+	options := wait.Options{StartedAt: s.c.Now, Strict: true, Sleep: func(context.Context, time.Duration) bool {
 		giveUp()
 		return false
 	}}
 	var out strings.Builder
-	keys := []workloads.Key{queueKey(s.w.key)}
-	if err := wait.ForWorkloads(ctx, s.c.pluginSession(&out), keys, connection.SingleNamespace(namespace), options); err != nil {
+	keys := []workloads.Key{runner.QueueKey(s.w.Key)}
+	if err := wait.ForWorkloads(ctx, s.c.PluginSession(&out), keys, connection.SingleNamespace(simulator.Namespace), options); err != nil {
 		t.Errorf("%s%v", &out, err)
 	}
 }
 
 func TestPodsThatFailNeverSucceedBecauseTheyKeepBeingReplaced(t *testing.T) {
 	for name, tc := range map[string]struct {
-		defect  defect
+		defect  simulator.Defect
 		startup time.Duration
 	}{
-		"they crash":             {crashes, 20 * time.Second},
-		"they are never ready":   {staysNotReady, 20 * time.Second},
-		"they are ready briefly": {exits, 5 * time.Second},
+		"they crash":             {simulator.Crashes, 20 * time.Second},
+		"they are never ready":   {simulator.StaysNotReady, 20 * time.Second},
+		"they are ready briefly": {simulator.Exits, 5 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.DaemonSet, 1)
 			s.runSixPods(tc.startup)
 			s.rotate("2" + string(tc.defect))
-			s.c.advance(time.Second)
+			s.c.Advance(time.Second)
 			if !s.stallsWithin(20*time.Minute, s.loseOldestPod) {
 				t.Error("the request was never stalled")
 			}

@@ -12,27 +12,29 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/wait"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 func TestNoRevocationAfterADeployHasBrokenTheOnlyPod(t *testing.T) {
-	for _, flaw := range []defect{crashes, staysNotReady} {
+	for _, flaw := range []simulator.Defect{simulator.Crashes, simulator.StaysNotReady} {
 		for _, managed := range []bool{true, false} {
 			s := newScenario(t, v1alpha1.StatefulSet, 1)
-			s.w.parallel = true
+			s.w.Parallel = true
 			if !managed {
-				s.c.deletePolicy("all")
+				s.c.DeletePolicy("all")
 			}
 			s.runSinglePod(0)
 			g := s.scanBeforeRotation()
-			g.storeValue("2" + string(flaw))
-			s.w.timing.controller = time.Second
-			s.w.deployNextImage()
+			g.StoreValue("2" + string(flaw))
+			s.w.Timing.Controller = time.Second
+			s.w.DeployNextImage()
 			s.expectNoRevocation(g, "statefulset/web has no available Pod")
-			if g.waitStrictlyFor(s.w) == wait.Verified {
+			if g.WaitStrictlyFor(s.w) == wait.Verified {
 				t.Error("a strict wait for the workload exits with 0")
 			}
-			g.storeValue("3")
-			s.w.deployNextImage()
+			g.StoreValue("3")
+			s.w.DeployNextImage()
 			s.expectRevocation(g)
 			s.expectRestarts(0)
 		}
@@ -41,18 +43,18 @@ func TestNoRevocationAfterADeployHasBrokenTheOnlyPod(t *testing.T) {
 
 func TestARotationGoesOnWithoutAReaderThatIsScaledToZero(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
-	withoutNode := fastTiming
-	withoutNode.schedule = 24 * time.Hour
-	wreck := s.c.create(v1alpha1.Deployment, "wreck", workloadSpec{replicas: 1}, withoutNode)
+	withoutNode := simulator.FastTiming
+	withoutNode.Schedule = 24 * time.Hour
+	wreck := s.c.Create(v1alpha1.Deployment, "wreck", simulator.WorkloadSpec{Replicas: 1}, withoutNode)
 	s.startLeader()
-	s.c.advance(time.Hour)
+	s.c.Advance(time.Hour)
 	g := s.scanBeforeRotation()
-	if !strings.Contains(g.output.String(), "deployment/wreck in shop: fix it") {
-		t.Errorf("the scan does not mark the reader: %s", &g.output)
+	if !strings.Contains(g.Output.String(), "deployment/wreck in shop: fix it") {
+		t.Errorf("the scan does not mark the reader: %s", &g.Output)
 	}
-	g.storeValue("2")
+	g.StoreValue("2")
 	s.expectNoRevocation(g, "scale it to zero")
-	wreck.scaleToZero()
+	wreck.ScaleToZero()
 	s.expectRevocation(g)
 }
 
@@ -60,25 +62,25 @@ func TestAWreckThatReadsAnotherKeyDoesNotBlockARotation(t *testing.T) {
 	const readsKeyA = 1
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
-	s.c.write(cfg, map[string]string{"a": contentMark})
-	s.c.advance(time.Minute)
-	s.c.create(v1alpha1.Deployment, "wreck", workloadSpec{replicas: 1, id: templateID{layout: readsKeyA, imageCrashes: true}}, fastTiming)
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
+	s.c.Advance(time.Minute)
+	s.c.Create(v1alpha1.Deployment, "wreck", simulator.WorkloadSpec{Replicas: 1, ID: simulator.TemplateID{Layout: readsKeyA, ImageCrashes: true}}, simulator.FastTiming)
 	s.startLeader()
-	s.c.advance(time.Hour)
-	since := s.c.now
-	s.c.write(db, map[string]string{"a": contentMark + "-1", "b": contentMark + "-2"})
-	s.c.advance(time.Minute)
+	s.c.Advance(time.Hour)
+	since := s.c.Now
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-1", "b": simulator.ContentMark + "-2"})
+	s.c.Advance(time.Minute)
 	for name, options := range map[string]wait.Options{
-		"--expect":        {Expected: scan.Expected{"b": credential.Value(contentMark + "-2")}},
+		"--expect":        {Expected: scan.Expected{"b": credential.Value(simulator.ContentMark + "-2")}},
 		"--key":           {Strict: true, Since: since, Keys: []string{"b"}},
 		"--changed-since": {Strict: true, Since: since},
 	} {
-		ctx, giveUp := context.WithCancel(quietCtx)
+		ctx, giveUp := context.WithCancel(runner.QuietContext)
 		options.Sleep = func(context.Context, time.Duration) bool {
 			giveUp()
 			return false
 		}
-		if err := wait.ForSource(ctx, s.c.pluginSession(io.Discard), scan.Query{In: connection.SingleNamespace(namespace), Source: db}, options); err != nil {
+		if err := wait.ForSource(ctx, s.c.PluginSession(io.Discard), scan.Query{In: connection.SingleNamespace(simulator.Namespace), Source: simulator.DB}, options); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -87,8 +89,8 @@ func TestAWreckThatReadsAnotherKeyDoesNotBlockARotation(t *testing.T) {
 func TestNoRevocationWhileTheRetryOfAFailedRestartWaits(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
 	g := s.withLeader().scanBeforeRotation()
-	g.storeValue("2" + string(inOnePod+crashes))
-	s.c.advance(time.Hour)
+	g.StoreValue("2" + string(simulator.InOnePod+simulator.Crashes))
+	s.c.Advance(time.Hour)
 	s.suspend(true)
 	s.askForRestart()
 	s.expectNoRevocation(g, "its restart is not complete")
@@ -96,12 +98,12 @@ func TestNoRevocationWhileTheRetryOfAFailedRestartWaits(t *testing.T) {
 
 func TestWithoutAPolicyAnEarlierCrashExcusesNoOtherMember(t *testing.T) {
 	s := newScenario(t, v1alpha1.StatefulSet, 1)
-	s.c.deletePolicy("all")
-	s.w.makeFaulty(2)
+	s.c.DeletePolicy("all")
+	s.w.MakeFaulty(2)
 	g := s.withLeader().scanBeforeRotation()
-	clear(s.w.faulty)
-	g.storeValue("2" + string(inOnePod+crashes))
-	s.w.deployNextImage()
-	s.c.advance(time.Hour)
+	clear(s.w.Faulty)
+	g.StoreValue("2" + string(simulator.InOnePod+simulator.Crashes))
+	s.w.DeployNextImage()
+	s.c.Advance(time.Hour)
 	s.expectNoRevocation(g, "Pod web-0 is crashing")
 }

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // A change can need no restart while only a part of its source counts. These tests widen the scope afterwards.
@@ -16,14 +17,14 @@ import (
 func forEachRecordOfACheck(t *testing.T, run func(s *scenario, begin, age func())) {
 	nothing := func(*scenario) {}
 	restart := func(s *scenario) {
-		s.w.requestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.now), RequestedBy: "alice"})
-		s.c.advance(time.Hour)
+		s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice"})
+		s.c.Advance(time.Hour)
 	}
-	expire := func(s *scenario) { s.c.advance(2 * s.c.ttl) }
+	expire := func(s *scenario) { s.c.Advance(2 * s.c.TTL) }
 	changeLeader := func(s *scenario) {
-		s.c.managers[0].stop()
+		s.c.Managers[0].Stop()
 		s.startLeader()
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 	}
 	for name, tc := range map[string]struct{ begin, age func(*scenario) }{
 		"in the request":                         {nothing, nothing},
@@ -36,7 +37,7 @@ func forEachRecordOfACheck(t *testing.T, run func(s *scenario, begin, age func()
 			forEachKind(t, func(s *scenario) {
 				begin := func() {
 					tc.begin(s)
-					s.uncounted = len(s.c.trace.Patches)
+					s.uncounted = len(s.c.Trace.Patches)
 				}
 				run(s, begin, func() { tc.age(s) })
 			})
@@ -46,13 +47,13 @@ func forEachRecordOfACheck(t *testing.T, run func(s *scenario, begin, age func()
 
 // writeKeys writes both keys of the Secret, and lets a minute pass.
 func (s *scenario) writeKeys(a, b string) {
-	s.c.write(db, map[string]string{"a": contentMark + a, "b": contentMark + b})
-	s.c.advance(time.Minute)
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + a, "b": simulator.ContentMark + b})
+	s.c.Advance(time.Minute)
 }
 
 // followKeys creates the sources of the layout that reads only the key a, and sets granularity: Key.
 func (s *scenario) followKeys() {
-	s.c.write(cfg, map[string]string{"a": contentMark})
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
 	s.writeKeys("1", "1")
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey })
 }
@@ -71,12 +72,12 @@ func TestAChangeIsCheckedAgainWhenAllKeysCount(t *testing.T) {
 			s.writeKeys("2", "1")
 			s.writeKeys("1", otherKey)
 			s.suspend(false)
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			age()
 			s.expectRestarts(0)
 
 			s.followWholeSources()
-			s.c.advance(time.Hour)
+			s.c.Advance(time.Hour)
 			s.expectRestarts(restarts)
 			s.expectFresh()
 		})
@@ -87,25 +88,25 @@ func TestAChangeIsCheckedAgainWhenAllKeysCount(t *testing.T) {
 func TestAChangeIsCheckedAgainWhenItsSourceIsDeclared(t *testing.T) {
 	for crashed, restarts := range map[bool]int{false: 0, true: 1} {
 		forEachRecordOfACheck(t, func(s *scenario, begin, age func()) {
-			s.c.write(cfg, map[string]string{"a": contentMark})
+			s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
 			s.runSinglePod(1)
 			begin()
 			s.suspend(true)
 			s.rotate("2")
-			s.c.advance(time.Minute)
-			if p := s.w.live()[0]; crashed {
-				p.crash(p.containers[1])
+			s.c.Advance(time.Minute)
+			if p := s.w.Live()[0]; crashed {
+				p.Crash(p.Containers[1])
 			}
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.rotate("1")
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			s.suspend(false)
-			s.c.advance(time.Minute)
+			s.c.Advance(time.Minute)
 			age()
 			s.expectRestarts(0)
 
-			s.w.declare(db)
-			s.c.advance(time.Hour)
+			s.w.Declare(simulator.DB)
+			s.c.Advance(time.Hour)
 			s.expectRestarts(restarts)
 			s.expectFresh()
 		})
@@ -117,22 +118,22 @@ func TestTheLabeledCanaryRestartsFirstWhenTheScopeWidens(t *testing.T) {
 	for seed := range uint64(8) {
 		s := newScenario(t, v1alpha1.Deployment, seed)
 		s.followKeys()
-		canary := s.c.create(v1alpha1.Deployment, "canary", workloadSpec{replicas: 1, id: templateID{layout: 1}}, fastTiming)
-		canary.labels[v1alpha1.CanaryLabel] = "true"
-		canary.store()
+		canary := s.c.Create(v1alpha1.Deployment, "canary", simulator.WorkloadSpec{Replicas: 1, ID: simulator.TemplateID{Layout: 1}}, simulator.FastTiming)
+		canary.Labels[v1alpha1.CanaryLabel] = "true"
+		canary.Store()
 		s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
 		s.runSinglePod(1)
 		s.suspend(true)
 		s.writeKeys("2", "1")
 		s.writeKeys("1", "2")
 		s.suspend(false)
-		s.c.advance(time.Minute)
+		s.c.Advance(time.Minute)
 
 		s.followWholeSources()
-		s.c.advance(time.Hour)
+		s.c.Advance(time.Hour)
 		s.expectRestarts(2)
-		if s.c.trace.Patches[0].Name != canary.key.name {
-			t.Errorf("seed %d: the follower restarted first\n%s", seed, s.c.recentLog())
+		if s.c.Trace.Patches[0].Name != canary.Key.Name {
+			t.Errorf("seed %d: the follower restarted first\n%s", seed, s.c.RecentLog())
 		}
 	}
 }
@@ -141,24 +142,24 @@ func TestAWiderScopeDoesNotRepeatARestartThatWasRolledBack(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.followKeys()
 	s.runSinglePod(1)
-	before := s.w.spec.id
-	s.w.timing.stuck = true
+	before := s.w.Spec.ID
+	s.w.Timing.Stuck = true
 	s.suspend(true)
 	s.writeKeys("2", "1")
-	s.c.advance(100 * time.Millisecond) // The revert and the restart share a second.
-	s.c.write(cfg, map[string]string{"a": contentMark + "2"})
-	s.c.write(db, map[string]string{"a": contentMark + "1", "b": contentMark + "1"})
-	s.c.advance(100 * time.Millisecond)
+	s.c.Advance(100 * time.Millisecond) // The revert and the restart share a second.
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark + "2"})
+	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "1", "b": simulator.ContentMark + "1"})
+	s.c.Advance(100 * time.Millisecond)
 	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
 		p.Suspend = false
 		p.Restart.QuietPeriod = &v1alpha1.Duration{}
 	})
-	s.c.advance(time.Minute)
-	s.w.updateSpec(func(spec *workloadSpec) { spec.id = before })
-	s.c.advance(20 * time.Minute)
+	s.c.Advance(time.Minute)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID = before })
+	s.c.Advance(20 * time.Minute)
 
 	s.followWholeSources()
-	s.c.advance(20 * time.Minute)
+	s.c.Advance(20 * time.Minute)
 	s.expectRestarts(1)
 	s.expectPhase(v1alpha1.PhaseFailed)
 }

@@ -1,0 +1,183 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/credential"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/session"
+	"github.com/kick-dev/kick/internal/kubectl/wait"
+	"github.com/kick-dev/kick/test/histories/judge"
+	"github.com/kick-dev/kick/test/histories/simulator"
+	"github.com/kick-dev/kick/test/internal/must"
+)
+
+// PasswordKey is the key of the Secret db that a rotation replaces.
+const PasswordKey = "a"
+
+// Rotation is a user who replaces a password in some namespaces, and asks the plugin whether the old one can be revoked.
+type Rotation struct {
+	Cluster    *Cluster
+	Namespaces []string
+	Form       WaitForm
+	Editor     bool
+	// OnImpatience is what the user does about a wait that takes long. It may be nil.
+	OnImpatience func()
+
+	OldValue, NewValue string
+	// OldValueFile is the content of --old-value-file, and StateFile the path of --state.
+	OldValueFile, StateFile string
+	// StoredAt is the time of the first write of the new value.
+	StoredAt time.Time
+	// Checks are the times at which the last command has gone on waiting.
+	Checks []time.Time
+}
+
+// WaitForm stands for the arguments of a strict wait: a workload, secret/db, --expect, --changed-since, --old-value-file and --state.
+type WaitForm struct{ ForWorkload, ForSecret, ByValue, ByTime, Searches, WithState bool }
+
+// PrintedPipeline is that of docs/rotation.md: scan, store the new value, and wait.
+var PrintedPipeline = WaitForm{ForSecret: true, ByValue: true, Searches: true, WithState: true}
+
+// The user intervenes after patience, and gives up after WaitTimeout.
+const patience, WaitTimeout = 90 * time.Second, 15 * time.Minute
+
+// command is a command of the plugin. An error is the exit code 1.
+type command func(context.Context, *session.Session, wait.Options) error
+
+// Run runs a command. The cluster goes on between its checks, which become rarer.
+func (r *Rotation) Run(timeout time.Duration, do command) wait.Result {
+	ctx, giveUp := context.WithCancel(QuietContext)
+	defer giveUp()
+	result := wait.Failed
+	options := r.options()
+	options.OnOutcome = func(outcome wait.Outcome) error {
+		result = outcome.Result
+		return nil
+	}
+	r.Checks = nil
+	intervene := sync.OnceFunc(r.OnImpatience)
+	options.Sleep = func(context.Context, time.Duration) bool {
+		r.Checks = append(r.Checks, r.Cluster.Now)
+		waited := r.Cluster.Now.Sub(options.StartedAt)
+		if waited > timeout {
+			result = wait.Interrupted
+			giveUp()
+			return false
+		}
+		if waited > patience && r.OnImpatience != nil {
+			intervene()
+		}
+		r.Cluster.Advance(time.Second + waited)
+		return true
+	}
+	var out strings.Builder
+	err := do(ctx, r.session(&out), options)
+	r.Cluster.Logf("the command ends: %s%v", out.String(), err)
+	r.Cluster.Trace.Printed(fmt.Sprint(out.String(), err))
+	if err == nil {
+		return wait.Verified
+	}
+	return result
+}
+
+// session lets the cluster go on during a check too, unless the plugin reads several namespaces at the same time.
+func (r *Rotation) session(out *strings.Builder) *session.Session {
+	user := pluginClient{c: r.Cluster, Role: Role{Editor: r.Editor}}
+	if len(r.Namespaces) == 1 {
+		user.afterPodList = func() { r.Cluster.Advance(300 * time.Millisecond) }
+	}
+	s := r.Cluster.PluginSession(out)
+	s.Client = user
+	return s
+}
+
+func (r *Rotation) options() wait.Options {
+	options := wait.Options{StartedAt: r.Cluster.Now, Strict: !r.Form.ByValue} // --expect has to imply --strict.
+	if r.Form.ByValue {
+		options.Expected = scan.Expected{PasswordKey: credential.Value(r.NewValue)}
+	}
+	if r.Form.ByTime {
+		options.Since = r.StoredAt
+		options.Keys = []string{PasswordKey}
+	}
+	if r.Form.Searches {
+		options.OldValue = must.Value(credential.NewSearch(credential.Value(r.OldValueFile)))
+	}
+	options.StateFile = r.StateFile
+	return options
+}
+
+func (r *Rotation) WaitForWorkload(w *simulator.Workload) wait.Result {
+	startedAt := r.Cluster.Now
+	result := r.Run(WaitTimeout, func(ctx context.Context, s *session.Session, options wait.Options) error {
+		return wait.ForWorkloads(ctx, s, []workloads.Key{QueueKey(w.Key)}, connection.SingleNamespace(w.Key.Namespace()), options)
+	})
+	if t := r.Cluster.Trace; result == wait.Verified {
+		t.Deliveries = append(t.Deliveries, judge.Delivery{StartedAt: startedAt, At: r.Cluster.Now, Workload: t.StateOf(w)})
+	}
+	return result
+}
+
+func (r *Rotation) WaitForSource(timeout time.Duration) wait.Result {
+	query := scan.Query{In: connection.Namespaces{Names: r.Namespaces}}
+	if r.Form.ForSecret {
+		query.Source = simulator.DB
+	}
+	result := r.Run(timeout, func(ctx context.Context, s *session.Session, options wait.Options) error {
+		return wait.ForSource(ctx, s, query, options)
+	})
+	if t := r.Cluster.Trace; result == wait.Verified {
+		t.Revocations = append(t.Revocations, judge.Revocation{Rotation: r.Asked(), At: r.Cluster.Now, All: t.AllWithJobs()})
+	}
+	return result
+}
+
+// Asked tells the judge what the wait is for.
+func (r *Rotation) Asked() judge.Rotation {
+	asked := judge.Rotation{StartedAt: r.StoredAt, Key: PasswordKey, New: r.NewValue, Old: r.OldValue, ByValue: r.Form.ByValue}
+	asked.LookedBefore = r.Form.WithState
+	if r.Form.ForSecret {
+		asked.Copies = NamesOf(r.CopiesOf(simulator.DB))
+	}
+	if r.Form.Searches {
+		asked.Searched = NamesOf(r.CopiesOf(simulator.AllSources...))
+	}
+	return asked
+}
+
+func NamesOf(sources []sourceref.Source) (names []string) {
+	for _, name := range sources {
+		names = append(names, name.String())
+	}
+	return names
+}
+
+func (r *Rotation) Set(name sourceref.Source, value string) {
+	r.Cluster.Write(name, r.ContentWith(name, value))
+}
+
+func (r *Rotation) ContentWith(name sourceref.Source, value string) map[string]string {
+	data := r.Cluster.PreviousContent(name, 0)
+	data[PasswordKey] = value
+	return data
+}
+
+// CopiesOf returns the sources of some names in all namespaces of the rotation.
+func (r *Rotation) CopiesOf(names ...sourceref.Source) (copies []sourceref.Source) {
+	for _, in := range r.Namespaces {
+		for _, name := range names {
+			copies = append(copies, simulator.CopyIn(in, name))
+		}
+	}
+	return copies
+}
+
+func URIWith(password string) string { return "postgres://shop:" + password + "@db" }

@@ -1,0 +1,76 @@
+package simulator
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kick-dev/kick/internal/core/sourceref"
+)
+
+// Most histories have only the namespace shop. An object in another namespace has that namespace in its name, as in web.team1, so the model
+// needs no second key. Only the API server shows a source as "db" in each namespace.
+
+// Qualified returns the model's name for an object of a namespace.
+func Qualified(name, in string) string {
+	if in == Namespace {
+		return name
+	}
+	return name + "." + in
+}
+
+// Split is the reverse of qualified.
+func Split(qualified string) (name, in string) {
+	if name, in, found := strings.Cut(qualified, "."); found {
+		return name, in
+	}
+	return qualified, Namespace
+}
+
+func namespaceOf(qualified string) string {
+	_, in := Split(qualified)
+	return in
+}
+
+func (k WorkloadKey) Namespace() string { return namespaceOf(k.Name) }
+
+// CopyIn returns the model's name for a source of a namespace.
+func CopyIn(in string, name sourceref.Source) sourceref.Source {
+	return sourceref.Source{Kind: name.Kind, Name: Qualified(name.Name, in)}
+}
+
+// LocalSource returns the source that the workload gets for a name in its template.
+func (w *Workload) LocalSource(name sourceref.Source) sourceref.Source {
+	return CopyIn(w.Key.Namespace(), name)
+}
+
+// layoutOf returns the layout of a template, with the sources of the workload's namespace.
+func (w *Workload) layoutOf(id TemplateID) podLayout {
+	s := PodLayouts[id.Layout]
+	if w.Key.Namespace() != Namespace {
+		s.uses = slices.Clone(s.uses)
+		for i := range s.uses {
+			s.uses[i].source = w.LocalSource(s.uses[i].source)
+		}
+	}
+	return s
+}
+
+// DeleteNamespace deletes a namespace with its workloads, sources and policies.
+func (c *Cluster) DeleteNamespace(in string) {
+	for _, w := range c.SortedWorkloads() {
+		if w.Key.Namespace() == in {
+			c.DeleteWorkload(w)
+		}
+	}
+	for _, name := range c.SortedSources() {
+		if namespaceOf(name.Name) == in && c.Sources[name] != nil {
+			c.Remove(name)
+		}
+	}
+	for _, p := range c.Objects.All("KickPolicy") {
+		if p.GetNamespace() == in {
+			c.DeletePolicy(p.GetName())
+		}
+	}
+	c.DeleteObject(Address{"Namespace", in})
+}

@@ -1,0 +1,158 @@
+package simulator
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// This file simulates what keeps a Pod from becoming ready: bad content, or an image that does not exist.
+
+// Defect is the suffix of a value that containers cannot work with.
+type Defect string
+
+const (
+	NoDefect      Defect = ""
+	Crashes       Defect = "-crashes"
+	StaysNotReady Defect = "-unready"
+	// Exits lets a container become ready before it crashes.
+	Exits Defect = "-exits"
+	// InOnePod precedes another defect, which then affects only the Pod with the ordinal workload.fragile.
+	InOnePod Defect = "-one"
+)
+
+const (
+	// crashDelay is how long a container runs before it crashes on bad content.
+	crashDelay = 300 * time.Millisecond
+	// ExitDelay is how long a container with the defect exits runs before it crashes.
+	ExitDelay = 8 * time.Second
+	// maxBackOff is the kubelet's longest back-off for a crashing container.
+	maxBackOff = 5 * time.Minute
+)
+
+func (d Defect) in(data map[string]string) bool {
+	for _, value := range data {
+		if strings.HasSuffix(value, string(d)) {
+			return true
+		}
+	}
+	return false
+}
+
+// HasDefect reports whether containers cannot work with some content.
+func HasDefect(data map[string]string) bool {
+	return Crashes.in(data) || StaysNotReady.in(data) || Exits.in(data)
+}
+
+// fragileOrdinal is that of the Pod that a rollout replaces last, or nearly so, because a broken Pod stops most rollouts.
+func fragileOrdinal(kind v1alpha1.WorkloadKind) int {
+	if kind == v1alpha1.StatefulSet {
+		return 0
+	}
+	return 1
+}
+
+// hasRead reports whether the container has started with a value whose defect affects it.
+func (k *Container) hasRead(d Defect) bool {
+	return slices.ContainsFunc(k.reads, func(r containerRead) bool {
+		data := r.use.partOf(r.Data)
+		spared := !k.fragile && (InOnePod + d).in(data)
+		return r.use.mode != byAPI && d.in(data) && !spared
+	})
+}
+
+// crashOnBadContent lets a container that has just started crash on bad content. Each further run reads the sources again.
+func (p *Pod) crashOnBadContent(k *Container) {
+	runs := crashDelay
+	switch {
+	case p.Revision.ID.ImageCrashes, p.Workload.Faulty[p.Ordinal]:
+		runs = time.Millisecond
+	case k.hasRead(Exits):
+		runs = ExitDelay
+	case k.hasRead(Crashes):
+	case p.endsWith(k) && p.Workload.Cluster.Now.Before(p.Workload.Cluster.RefusesLoginsUntil):
+		runs = ExitDelay
+	default:
+		return
+	}
+	restarts := k.Restarts
+	p.after(runs, func() {
+		if k.Restarts != restarts {
+			return
+		}
+		if p.terminate(k); p.gone {
+			return
+		}
+		if restarts > 0 {
+			pause := min(backOff<<min(restarts-1, 5), maxBackOff)
+			k.backOffUntil = p.Workload.Cluster.Now.Add(pause)
+			k.waitingReason = "CrashLoopBackOff"
+			p.after(pause, p.sync)
+		}
+		p.sync()
+	})
+}
+
+// failPull ends a sync of a Pod whose image does not exist. Its containers never start.
+func (p *Pod) failPull(down []*Container) {
+	for _, k := range down {
+		k.waitingReason = "ImagePullBackOff"
+	}
+	p.publishStatus()
+	p.finishSync()
+}
+
+// misconfigured reports whether the Pod runs with content with which it never becomes ready.
+func (p *Pod) misconfigured() bool {
+	return slices.ContainsFunc(p.Containers, func(k *Container) bool { return k.hasRead(StaysNotReady) })
+}
+
+// Broken reports whether the Pod has started with content with which it cannot stay ready.
+func (p *Pod) Broken() bool {
+	return p.misconfigured() || slices.ContainsFunc(p.Containers, func(k *Container) bool {
+		return !k.completed && slices.ContainsFunc([]Defect{Crashes, Exits}, k.hasRead)
+	})
+}
+
+// ShowsCrash reports whether the Pod's status has a container that has died.
+func (p *Pod) ShowsCrash() bool {
+	return slices.ContainsFunc(p.published, func(shown containerState) bool { return shown.Restarts > 0 })
+}
+
+// blocksStatefulSet reports whether a broken Pod stops all updates of its StatefulSet, including the update of that Pod. Kubernetes does
+// that under the default podManagementPolicy, until the Pod becomes ready or somebody deletes it.
+func (p *Pod) blocksStatefulSet() bool {
+	if p.Workload.Key.Kind != v1alpha1.StatefulSet || p.Workload.Parallel || p.Ready {
+		return false
+	}
+	crashed := slices.ContainsFunc(p.Containers, func(k *Container) bool { return k.hasRead(Crashes) })
+	return crashed || p.Revision.ID.ImageMissing || p.misconfigured() || p.Workload.Faulty[p.Ordinal] || p.OnLostNode()
+}
+
+// probeAfter tries a failed readiness probe again.
+func (p *Pod) probeAfter(d time.Duration) {
+	p.probing = true
+	p.after(d, func() {
+		p.probing = false
+		p.probe()
+	})
+}
+
+// FailProbe makes a Pod unready for a while, without a restart of a container.
+func (p *Pod) FailProbe(d time.Duration) {
+	p.Workload.Cluster.Logf("%s: Pod %s fails its probe", p.Workload.Key, p.Name)
+	p.SetReady(false)
+	p.probeAfter(d)
+}
+
+// MakeFaulty lets the Pod with an ordinal crash from now on, and its replacements too.
+func (w *Workload) MakeFaulty(ordinal int) {
+	w.Faulty[ordinal] = true
+	for _, p := range w.Live() {
+		if p.Ordinal == ordinal {
+			p.Crash(p.Containers[0])
+		}
+	}
+}
