@@ -27,9 +27,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/place"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/slot"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/core/trial"
 	"github.com/kick-dev/kick/internal/keylock"
@@ -104,7 +104,7 @@ type reconciliation struct {
 	// beganAt is the local time before the first fact was read.
 	beganAt time.Time
 	// placeFacts are from the beginning of the reconcile.
-	placeFacts place.Facts
+	placeFacts slot.Facts
 }
 
 func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Result, error) {

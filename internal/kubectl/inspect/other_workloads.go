@@ -13,9 +13,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/place"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/slot"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -51,7 +51,7 @@ func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (
 // holdsPlace reads the workload only if its request hints at a rollout that the request does not follow. A preview has too many workloads
 // for that.
 func (r *factReader) holdsPlace(ctx context.Context, g *facts.Gathering, key workload.Key, status *v1alpha1.KickRequestStatus) bool {
-	var known place.Facts
+	var known slot.Facts
 	stage := requeststatus.StageOf(status)
 	recreated := stage == requeststatus.AwaitingRollout && len(status.History) == 0
 	if hints := recreated || stage == requeststatus.RestartDenied; hints && !r.isPreview() {
@@ -59,7 +59,7 @@ func (r *factReader) holdsPlace(ctx context.Context, g *facts.Gathering, key wor
 			known, _ = g.Resolver.PlaceFacts(ctx, w, w.HasOwnStamp()) // Without its policies, the request alone decides.
 		}
 	}
-	return place.Of(status, known, r.cluster.Now()).Held()
+	return slot.Of(status, known, r.cluster.Now()).Held()
 }
 
 // otherRequest implements facts.Requests with the list that checkConcurrency has made.

@@ -18,13 +18,13 @@ type concurrencyLimiter struct {
 
 	mu      sync.Mutex
 	loaded  bool
-	slots   map[workload.Key]slot
+	slots   map[workload.Key]grantedSlot
 	usage   gate.Usage
 	waiting waitingList
 }
 
-// slot is the permission of one workload to restart.
-type slot struct {
+// grantedSlot is the permission of one workload to restart.
+type grantedSlot struct {
 	claim gate.ConcurrencyClaim
 	// started is false until the patch is sent, or the request shows the restart.
 	started bool
@@ -33,7 +33,7 @@ type slot struct {
 }
 
 func newConcurrencyLimiter(limit int, enqueue func(...workload.Key)) *concurrencyLimiter {
-	return &concurrencyLimiter{enqueueWorkloads: enqueue, slots: map[workload.Key]slot{}, usage: gate.Usage{ClusterLimit: limit}}
+	return &concurrencyLimiter{enqueueWorkloads: enqueue, slots: map[workload.Key]grantedSlot{}, usage: gate.Usage{ClusterLimit: limit}}
 }
 
 // load counts, once, the restarts that were in progress when this replica became the leader.
@@ -59,7 +59,7 @@ func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.
 func (l *concurrencyLimiter) resume(key workload.Key, claim gate.ConcurrencyClaim) {
 	l.waiting.remove(key)
 	before := l.slots[key]
-	l.setSlot(key, slot{claim: claim, started: true, patchedAt: before.patchedAt})
+	l.setSlot(key, grantedSlot{claim: claim, started: true, patchedAt: before.patchedAt})
 	if claim.Stalled && !before.claim.Stalled { // Their messages have to say so.
 		l.enqueueWorkloads(l.waiting.with(l.usage.BlockedByStalled)...)
 	}
@@ -115,7 +115,7 @@ func (l *concurrencyLimiter) revokeIfOverLimit(key workload.Key) {
 
 // renew checks the limits for the next restart of a workload that holds a slot. The workload keeps its slot in any case, or a waiting
 // workload could start beside its running rollout. The caller holds the lock.
-func (l *concurrencyLimiter) renew(key workload.Key, held slot, claim gate.ConcurrencyClaim) string {
+func (l *concurrencyLimiter) renew(key workload.Key, held grantedSlot, claim gate.ConcurrencyClaim) string {
 	l.usage.Remove(key.ID())
 	claim.KeepsPlace = true
 	limitReached := l.usage.LimitMessage(claim, false)
@@ -202,7 +202,7 @@ func (l *concurrencyLimiter) notePatch(key workload.Key, now time.Time) {
 }
 
 // slotOf returns the zero slot for a workload that has none.
-func (l *concurrencyLimiter) slotOf(key workload.Key) slot {
+func (l *concurrencyLimiter) slotOf(key workload.Key) grantedSlot {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.slots[key]
@@ -218,14 +218,14 @@ func (l *concurrencyLimiter) dispatch(asking workload.Key) {
 		if !found {
 			break
 		}
-		l.setSlot(key, slot{claim: claim})
+		l.setSlot(key, grantedSlot{claim: claim})
 		if key != asking {
 			l.enqueueWorkloads(key)
 		}
 	}
 }
 
-func (l *concurrencyLimiter) setSlot(key workload.Key, held slot) {
+func (l *concurrencyLimiter) setSlot(key workload.Key, held grantedSlot) {
 	l.slots[key] = held
 	l.usage.Set(key.ID(), held.claim)
 }

@@ -12,13 +12,13 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/place"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/slot"
 )
 
-// PlaceFacts reads what place.Of needs to know of a workload.
-func (r *Resolver) PlaceFacts(ctx context.Context, w *workload.Workload, ownRollout bool) (place.Facts, error) {
-	known := place.Facts{Stamp: w.Stamp(), StampedAt: w.StampedAt(), Rollout: w.RolloutState(), OwnRollout: ownRollout}
+// PlaceFacts reads what slot.Of needs to know of a workload.
+func (r *Resolver) PlaceFacts(ctx context.Context, w *workload.Workload, ownRollout bool) (slot.Facts, error) {
+	known := slot.Facts{Stamp: w.Stamp(), StampedAt: w.StampedAt(), Rollout: w.RolloutState(), OwnRollout: ownRollout}
 	if !ownRollout || known.Rollout.Complete {
 		return known, nil
 	}

@@ -9,13 +9,13 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/place"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/slot"
 )
 
 // The limiter lives in memory, and this file keeps it in line with the cluster. A workload holds a place, its slot in the limiter, for as
-// long as place.Of gives a reason. For example, with a limit of 1, api waits while KICK restarts web:
+// long as slot.Of gives a reason. For example, with a limit of 1, api waits while KICK restarts web:
 //
 //	What happens                                  Reason       Because
 //	The decision is stored, and web is patched.   Recorded     the request shows a restart (updateSlot)
@@ -48,7 +48,7 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 		if err != nil {
 			return nil, err
 		}
-		hold := place.Of(statusOf(kickRequest), known, c.Clock.Now())
+		hold := slot.Of(statusOf(kickRequest), known, c.Clock.Now())
 		if !hold.Held() {
 			continue
 		}
@@ -57,17 +57,17 @@ func (c *Controller) listRunning(ctx context.Context) (claims, error) {
 			return nil, err
 		}
 		claim.Stalled = requeststatus.IsStalled(statusOf(kickRequest))
-		claim.Unrecorded = hold.Reason == place.Unrecorded
+		claim.Unrecorded = hold.Reason == slot.Unrecorded
 		running[target.Key] = claim
 	}
 	return running, nil
 }
 
-// readPlace reads the facts for place.Of. A rollout that no request shows gets its current limits here, because no step will supply them.
+// readPlace reads the facts for slot.Of. A rollout that no request shows gets its current limits here, because no step will supply them.
 func (r *reconciliation) readPlace(ctx context.Context, status *v1alpha1.KickRequestStatus) (err error) {
 	target := r.gathering.Workload
 	r.placeFacts, err = r.Gatherer.Resolver.PlaceFacts(ctx, target, r.limiter.slotOf(target.Key).started)
-	if err != nil || r.holdByStored(status).Reason != place.Unrecorded {
+	if err != nil || r.holdByStored(status).Reason != slot.Unrecorded {
 		return err
 	}
 	claim, err := r.Gatherer.Resolver.ConcurrencyClaimOf(ctx, target)
@@ -80,19 +80,19 @@ func (r *reconciliation) readPlace(ctx context.Context, status *v1alpha1.KickReq
 }
 
 // holdByStored is the hold by a status that may lag behind a patch.
-func (r *reconciliation) holdByStored(status *v1alpha1.KickRequestStatus) place.Hold {
-	return place.Of(status, r.currentPlaceFacts(), r.Clock.Now())
+func (r *reconciliation) holdByStored(status *v1alpha1.KickRequestStatus) slot.Hold {
+	return slot.Of(status, r.currentPlaceFacts(), r.Clock.Now())
 }
 
 // holdAfter is the hold once a step is taken.
-func (r *reconciliation) holdAfter(step request.Step) place.Hold {
+func (r *reconciliation) holdAfter(step request.Step) slot.Hold {
 	known := r.currentPlaceFacts()
 	known.Decided = true
-	return place.Of(&step.Status, known, r.Clock.Now())
+	return slot.Of(&step.Status, known, r.Clock.Now())
 }
 
 // currentPlaceFacts adds a patch of this reconcile.
-func (r *reconciliation) currentPlaceFacts() place.Facts {
+func (r *reconciliation) currentPlaceFacts() slot.Facts {
 	known := r.placeFacts
 	known.Stamp = r.gathering.Workload.Stamp()
 	known.PatchedAt = r.limiter.slotOf(r.gathering.Workload.Key).patchedAt
@@ -102,7 +102,7 @@ func (r *reconciliation) currentPlaceFacts() place.Facts {
 // updateSlot tells the limiter the status of a step. It returns when the hold ends by itself, zero for never.
 func (r *reconciliation) updateSlot(step request.Step) time.Time {
 	hold := r.holdAfter(step)
-	if hold.Reason != place.Unrecorded {
+	if hold.Reason != slot.Unrecorded {
 		r.limiter.update(r.gathering.Workload.Key, step.Claim, &step.Status)
 	}
 	return hold.Until

@@ -1,6 +1,6 @@
-// Package place decides whether a workload holds a place under the concurrency limits, for a reconcile, a new leader and the plugin alike.
+// Package slot decides whether a workload holds a place under the concurrency limits, for a reconcile, a new leader and the plugin alike.
 // gate.Usage counts the holders, and says whether a place is free.
-package place
+package slot
 
 import (
 	"cmp"
