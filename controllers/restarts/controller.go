@@ -103,8 +103,8 @@ type reconciliation struct {
 	attempts  attempts
 	// beganAt is the local time before the first fact was read.
 	beganAt time.Time
-	// placeFacts are from the beginning of the reconcile.
-	placeFacts slot.Facts
+	// slotFacts are from the beginning of the reconcile.
+	slotFacts slot.Facts
 }
 
 func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Result, error) {
@@ -147,7 +147,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	r.gathering.ReconcileCache = known.lastReconcile.cache
 	defer func() { c.state.keep(key, newReconcileState(r.gathering.ReconcileCache, r.attempts)) }()
 	defer r.warnAboutAnnotations(known.warningChecksum)
-	if err := r.readPlace(ctx, statusOf(kickRequest)); err != nil {
+	if err := r.readSlotFacts(ctx, statusOf(kickRequest)); err != nil {
 		return ctrl.Result{}, err
 	}
 	if kickRequest == nil {
@@ -164,7 +164,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 }
 
 // takeOver learns what earlier leaders have begun. The limiter calls it once, and blocks every reconcile meanwhile.
-func (c *Controller) takeOver(ctx context.Context) (claims, error) {
+func (c *Controller) takeOver(ctx context.Context) (runningRestarts, error) {
 	if err := c.migrateTrials(ctx); err != nil {
 		return nil, err
 	}
@@ -203,7 +203,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 	if step.Delete {
 		return ctrl.Result{}, r.remove(ctx, kickRequest)
 	}
-	if step.Stamp == "" && r.holdByStored(&kickRequest.Status).Held() && r.holdAfter(step).Held() {
+	if step.Stamp == "" && r.storedSlotState(&kickRequest.Status).Held() && r.slotStateAfter(step).Held() {
 		// The restart counts against its current limits, even if the write below fails.
 		r.updateSlot(step)
 	}
@@ -266,7 +266,7 @@ func (r *reconciliation) prioritizeDependencies(step request.Step) {
 
 // fail ends a reconcile with an error. An error such as a missing permission can persist, and must not block other workloads.
 func (r *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
-	if !queue.IsWriteConflict(err) && !r.holdByStored(&kickRequest.Status).Held() {
+	if !queue.IsWriteConflict(err) && !r.storedSlotState(&kickRequest.Status).Held() {
 		r.updateSlot(request.Step{})
 	}
 	return ctrl.Result{}, err
@@ -289,10 +289,10 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 	g.Requests = r.peerRequest
 	g.TrialNamespaces = r.Ledger.TrialNamespaces
 	g.CheckConcurrency = func(context.Context) (string, error) {
-		if g.Facts.Rollout.Complete || !r.holdByStored(&kickRequest.Status).PassesOn {
-			return r.limiter.acquireAnew(g.Workload.Key, step.Claim), nil
+		if g.Facts.Rollout.Complete || !r.storedSlotState(&kickRequest.Status).PassesOn {
+			return r.limiter.acquireAnew(g.Workload.Key, step.SlotSpec), nil
 		}
-		return r.limiter.acquire(g.Workload.Key, step.Claim), nil
+		return r.limiter.acquire(g.Workload.Key, step.SlotSpec), nil
 	}
 	for err == nil {
 		now = r.Clock.Now()

@@ -9,9 +9,9 @@ func (c *Controller) TakeOverNamespace(ctx context.Context, namespace string) er
 		return err
 	}
 	running, err := c.takeOver(ctx)
-	for key, claim := range running {
+	for key, spec := range running {
 		if key.Namespace == namespace {
-			c.limiter.hold(key, claim)
+			c.limiter.hold(key, spec)
 		}
 	}
 	return err

@@ -25,7 +25,7 @@ type concurrencyLimiter struct {
 
 // grantedSlot is the permission of one workload to restart.
 type grantedSlot struct {
-	claim gate.ConcurrencyClaim
+	spec gate.SlotSpec
 	// started is false until the patch is sent, or the request shows the restart.
 	started bool
 	// patchedAt is when this leader has written the stamp, zero if it has not. After denials that is long after the time in the stamp.
@@ -37,7 +37,7 @@ func newConcurrencyLimiter(limit int, enqueue func(...workload.Key)) *concurrenc
 }
 
 // load counts, once, the restarts that were in progress when this replica became the leader.
-func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.Context) (claims, error)) error {
+func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.Context) (runningRestarts, error)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.loaded {
@@ -47,8 +47,8 @@ func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.
 	if err != nil {
 		return err
 	}
-	for key, claim := range running {
-		l.resume(key, claim)
+	for key, spec := range running {
+		l.resume(key, spec)
 	}
 	l.loaded = true
 	l.dispatch(workload.Key{})
@@ -56,43 +56,43 @@ func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.
 }
 
 // resume counts a running restart. It replaces a reservation, which knows of no budget. The caller holds the lock.
-func (l *concurrencyLimiter) resume(key workload.Key, claim gate.ConcurrencyClaim) {
+func (l *concurrencyLimiter) resume(key workload.Key, spec gate.SlotSpec) {
 	l.waiting.remove(key)
 	before := l.slots[key]
-	l.setSlot(key, grantedSlot{claim: claim, started: true, patchedAt: before.patchedAt})
-	if claim.Stalled && !before.claim.Stalled { // Their messages have to say so.
+	l.setSlot(key, grantedSlot{spec: spec, started: true, patchedAt: before.patchedAt})
+	if spec.Stalled && !before.spec.Stalled { // Their messages have to say so.
 		l.enqueueWorkloads(l.waiting.with(l.usage.BlockedByStalled)...)
 	}
 }
 
 // acquire returns the empty string if a workload has a slot. Otherwise it says which limit is reached, and the workload waits.
-func (l *concurrencyLimiter) acquire(key workload.Key, claim gate.ConcurrencyClaim) string {
+func (l *concurrencyLimiter) acquire(key workload.Key, spec gate.SlotSpec) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if held := l.slots[key]; held.started && !held.claim.Equal(claim) {
-		return l.renew(key, held, claim)
+	if held := l.slots[key]; held.started && !held.spec.Equal(spec) {
+		return l.renew(key, held, spec)
 	}
-	return l.grant(key, claim)
+	return l.grant(key, spec)
 }
 
 // acquireAnew is acquire for a workload that may not be in a rollout of KICK's. A slot that it holds does not entitle it to the next
 // restart, because it may have got that slot beyond the limit: its failed rollout has recovered, or a new leader has taken a deploy for a
 // restart.
-func (l *concurrencyLimiter) acquireAnew(key workload.Key, claim gate.ConcurrencyClaim) string {
+func (l *concurrencyLimiter) acquireAnew(key workload.Key, spec gate.SlotSpec) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if held := l.slots[key]; held.started {
-		return l.renew(key, held, claim)
+		return l.renew(key, held, spec)
 	}
-	return l.grant(key, claim)
+	return l.grant(key, spec)
 }
 
 // grant asks for a slot, and returns the limit that is reached if the workload gets none. The caller holds the lock.
-func (l *concurrencyLimiter) grant(key workload.Key, claim gate.ConcurrencyClaim) string {
+func (l *concurrencyLimiter) grant(key workload.Key, spec gate.SlotSpec) string {
 	l.revokeIfOverLimit(key)
-	l.request(key, claim)
+	l.request(key, spec)
 	if _, granted := l.slots[key]; !granted {
-		return l.usage.LimitMessage(claim, false)
+		return l.usage.LimitMessage(spec, false)
 	}
 	return ""
 }
@@ -105,68 +105,68 @@ func (l *concurrencyLimiter) revokeIfOverLimit(key workload.Key) {
 		return
 	}
 	l.removeSlot(key)
-	if l.usage.Allows(held.claim) {
+	if l.usage.Allows(held.spec) {
 		l.setSlot(key, held)
 		return
 	}
-	l.waiting.add(key, held.claim, true)
+	l.waiting.add(key, held.spec, true)
 	l.dispatch(key)
 }
 
 // renew checks the limits for the next restart of a workload that holds a slot. The workload keeps its slot in any case, or a waiting
 // workload could start beside its running rollout. The caller holds the lock.
-func (l *concurrencyLimiter) renew(key workload.Key, held grantedSlot, claim gate.ConcurrencyClaim) string {
+func (l *concurrencyLimiter) renew(key workload.Key, held grantedSlot, spec gate.SlotSpec) string {
 	l.usage.Remove(key.ID())
-	claim.KeepsPlace = true
-	limitReached := l.usage.LimitMessage(claim, false)
+	spec.KeepsSlot = true
+	limitReached := l.usage.LimitMessage(spec, false)
 	if limitReached == "" {
-		held.claim = claim
+		held.spec = spec
 	}
 	l.setSlot(key, held)
 	return limitReached
 }
 
 // reserve asks for a slot before the reconcile of a workload, which confirms or ends the reservation.
-func (l *concurrencyLimiter) reserve(key workload.Key, claim gate.ConcurrencyClaim) {
+func (l *concurrencyLimiter) reserve(key workload.Key, spec gate.SlotSpec) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, granted := l.slots[key]
-	if _, waits := l.waiting.claimOf(key); !granted && !waits {
-		l.request(key, claim)
+	if _, waits := l.waiting.slotSpecOf(key); !granted && !waits {
+		l.request(key, spec)
 	}
 }
 
 // request asks for a slot. A workload whose limits have changed gives up its slot, and goes to the front. The caller holds the lock.
-func (l *concurrencyLimiter) request(key workload.Key, claim gate.ConcurrencyClaim) {
+func (l *concurrencyLimiter) request(key workload.Key, spec gate.SlotSpec) {
 	held, granted := l.slots[key]
-	before, waits := l.waiting.claimOf(key)
+	before, waits := l.waiting.slotSpecOf(key)
 	if granted {
-		before = held.claim
+		before = held.spec
 	}
 	known := granted || waits
-	if known && before.Equal(claim) {
+	if known && before.Equal(spec) {
 		return
 	}
 	l.removeSlot(key)
-	l.waiting.add(key, claim, known)
+	l.waiting.add(key, spec, known)
 	l.dispatch(key)
 }
 
 // update applies a stored status. A workload keeps its slot while it restarts, and its position while it waits for a slot. An urgent
 // restart asks for a slot during its quiet period, because that period ends for all consumers of a source at the same time.
-func (l *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClaim, status *v1alpha1.KickRequestStatus) {
+func (l *concurrencyLimiter) update(key workload.Key, spec gate.SlotSpec, status *v1alpha1.KickRequestStatus) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	held, granted := l.slots[key]
 	switch stage := requeststatus.StageOf(status); {
 	case requeststatus.Restarting(status):
-		claim.Stalled = requeststatus.IsStalled(status)
-		l.resume(key, claim)
-	case stage == requeststatus.InQuietPeriod && claim.Urgent:
-		l.request(key, claim)
+		spec.Stalled = requeststatus.IsStalled(status)
+		l.resume(key, spec)
+	case stage == requeststatus.InQuietPeriod && spec.Urgent:
+		l.request(key, spec)
 	case stage == requeststatus.Queued && held.started: // Its rollout has ended, and its next restart has to wait.
 		l.removeSlot(key)
-		l.waiting.add(key, claim, true)
+		l.waiting.add(key, spec, true)
 	case stage == requeststatus.Queued:
 	default:
 		l.waiting.remove(key)
@@ -179,14 +179,14 @@ func (l *concurrencyLimiter) update(key workload.Key, claim gate.ConcurrencyClai
 
 // release frees a workload's slot and removes the workload from the waiting list.
 func (l *concurrencyLimiter) release(key workload.Key) {
-	l.update(key, gate.ConcurrencyClaim{}, &v1alpha1.KickRequestStatus{})
+	l.update(key, gate.SlotSpec{}, &v1alpha1.KickRequestStatus{})
 }
 
 // hold counts a restart that no request shows.
-func (l *concurrencyLimiter) hold(key workload.Key, claim gate.ConcurrencyClaim) {
+func (l *concurrencyLimiter) hold(key workload.Key, spec gate.SlotSpec) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.resume(key, claim)
+	l.resume(key, spec)
 	l.dispatch(workload.Key{})
 }
 
@@ -214,11 +214,11 @@ func (l *concurrencyLimiter) dispatch(asking workload.Key) {
 		return
 	}
 	for {
-		key, claim, found := l.waiting.pop(&l.usage)
+		key, spec, found := l.waiting.pop(&l.usage)
 		if !found {
 			break
 		}
-		l.setSlot(key, grantedSlot{claim: claim})
+		l.setSlot(key, grantedSlot{spec: spec})
 		if key != asking {
 			l.enqueueWorkloads(key)
 		}
@@ -227,7 +227,7 @@ func (l *concurrencyLimiter) dispatch(asking workload.Key) {
 
 func (l *concurrencyLimiter) setSlot(key workload.Key, held grantedSlot) {
 	l.slots[key] = held
-	l.usage.Set(key.ID(), held.claim)
+	l.usage.Set(key.ID(), held.spec)
 }
 
 func (l *concurrencyLimiter) removeSlot(key workload.Key) {

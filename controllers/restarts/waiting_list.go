@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 )
 
-// waitingList holds the workloads that only a concurrency limit blocks. Workloads with equal claims wait in one line, so that the cost of
+// waitingList holds the workloads that only a concurrency limit blocks. Workloads with equal slot specs wait in one line, so that the cost of
 // choosing the next workload does not depend on how many wait. The zero value is empty.
 type waitingList struct {
 	waiters map[workload.Key]*list.Element
@@ -24,9 +24,9 @@ type waitingList struct {
 	lastServed string
 }
 
-// line holds the waiters of one namespace that have equal claims, in the order of their arrival.
+// line holds the waiters of one namespace that have equal slot specs, in the order of their arrival.
 type line struct {
-	claim    gate.ConcurrencyClaim
+	spec     gate.SlotSpec
 	waiters  list.List
 	rotation string
 	turn     *list.Element
@@ -40,19 +40,19 @@ type waiter struct {
 
 func (l *line) first() waiter { return l.waiters.Front().Value.(waiter) }
 
-// claimOf returns the claim with which a workload waits, and false if it does not wait.
-func (w *waitingList) claimOf(key workload.Key) (gate.ConcurrencyClaim, bool) {
+// slotSpecOf returns the slot spec with which a workload waits, and false if it does not wait.
+func (w *waitingList) slotSpecOf(key workload.Key) (gate.SlotSpec, bool) {
 	if element := w.waiters[key]; element != nil {
-		return element.Value.(waiter).line.claim, true
+		return element.Value.(waiter).line.spec, true
 	}
-	return gate.ConcurrencyClaim{}, false
+	return gate.SlotSpec{}, false
 }
 
-// with returns the workloads whose claims match.
-func (w *waitingList) with(matches func(gate.ConcurrencyClaim) bool) (keys []workload.Key) {
+// with returns the workloads whose slot specs match.
+func (w *waitingList) with(matches func(gate.SlotSpec) bool) (keys []workload.Key) {
 	for _, namespace := range slices.Sorted(maps.Keys(w.lines)) {
 		for _, l := range w.lines[namespace] {
-			if !matches(l.claim) {
+			if !matches(l.spec) {
 				continue
 			}
 			for element := l.waiters.Front(); element != nil; element = element.Next() {
@@ -63,10 +63,10 @@ func (w *waitingList) with(matches func(gate.ConcurrencyClaim) bool) (keys []wor
 	return keys
 }
 
-// add puts a workload at the end of the line for its claim, or at the front. The workload leaves the line that it was in.
-func (w *waitingList) add(key workload.Key, claim gate.ConcurrencyClaim, atFront bool) {
+// add puts a workload at the end of the line for its slot spec, or at the front. The workload leaves the line that it was in.
+func (w *waitingList) add(key workload.Key, spec gate.SlotSpec, atFront bool) {
 	w.remove(key)
-	joined := w.lineFor(key.Namespace, claim)
+	joined := w.lineFor(key.Namespace, spec)
 	w.arrivals++
 	if atFront {
 		w.waiters[key] = joined.waiters.PushFront(waiter{key, joined, -w.arrivals})
@@ -75,8 +75,8 @@ func (w *waitingList) add(key workload.Key, claim gate.ConcurrencyClaim, atFront
 	}
 }
 
-func (w *waitingList) lineFor(namespace string, claim gate.ConcurrencyClaim) *line {
-	if i := slices.IndexFunc(w.lines[namespace], func(l *line) bool { return l.claim.Equal(claim) }); i >= 0 {
+func (w *waitingList) lineFor(namespace string, spec gate.SlotSpec) *line {
+	if i := slices.IndexFunc(w.lines[namespace], func(l *line) bool { return l.spec.Equal(spec) }); i >= 0 {
 		return w.lines[namespace][i]
 	}
 	if w.waiters == nil {
@@ -84,8 +84,8 @@ func (w *waitingList) lineFor(namespace string, claim gate.ConcurrencyClaim) *li
 		w.lines = map[string][]*line{}
 		w.rotations = map[string]*list.List{}
 	}
-	shared := slices.DeleteFunc(slices.Clone(claim.Limits), func(limit gate.PoolLimit) bool { return limit.Namespace != "" })
-	opened := &line{claim: claim, rotation: fmt.Sprint(claim.Urgent, shared)}
+	shared := slices.DeleteFunc(slices.Clone(spec.Limits), func(limit gate.PoolLimit) bool { return limit.Namespace != "" })
+	opened := &line{spec: spec, rotation: fmt.Sprint(spec.Urgent, shared)}
 	if w.rotations[opened.rotation] == nil {
 		w.rotations[opened.rotation] = list.New()
 	}
@@ -118,16 +118,16 @@ func (w *waitingList) remove(key workload.Key) {
 
 // pop takes the next workload that may restart off the list. The namespace with the fewest running restarts goes first, and namespaces
 // with equally many take turns. Within a namespace, an urgent restart goes first, and then the one that has waited longest.
-func (w *waitingList) pop(usage *gate.Usage) (key workload.Key, claim gate.ConcurrencyClaim, found bool) {
+func (w *waitingList) pop(usage *gate.Usage) (key workload.Key, spec gate.SlotSpec, found bool) {
 	var candidates []*line
 	for _, namespace := range w.namespacesInTurn(usage) {
-		allowed := slices.DeleteFunc(slices.Clone(w.lines[namespace]), func(l *line) bool { return !usage.Allows(l.claim) })
+		allowed := slices.DeleteFunc(slices.Clone(w.lines[namespace]), func(l *line) bool { return !usage.Allows(l.spec) })
 		if len(allowed) > 0 {
 			candidates = append(candidates, slices.MinFunc(allowed, byUrgencyAndArrival))
 		}
 	}
 	if len(candidates) == 0 {
-		return key, claim, false
+		return key, spec, false
 	}
 	chosen := slices.MinFunc(candidates, func(a, b *line) int {
 		x := a.first().key.Namespace
@@ -139,13 +139,13 @@ func (w *waitingList) pop(usage *gate.Usage) (key workload.Key, claim gate.Concu
 	w.lastServed = key.Namespace
 	w.rotations[chosen.rotation].MoveToBack(chosen.turn)
 	w.remove(key)
-	return key, chosen.claim, true
+	return key, chosen.spec, true
 }
 
 // namespacesInTurn returns the namespaces that pop has to compare. Each rotation is read only up to its first namespace without a running
 // restart. Those behind it cannot win: they have no fewer restarts, a later turn, and the same shared limits.
 func (w *waitingList) namespacesInTurn(usage *gate.Usage) (namespaces []string) {
-	if !usage.Allows(gate.ConcurrencyClaim{}) {
+	if !usage.Allows(gate.SlotSpec{}) {
 		return nil
 	}
 	for _, rotation := range w.rotations {
@@ -162,7 +162,7 @@ func (w *waitingList) namespacesInTurn(usage *gate.Usage) (namespaces []string) 
 }
 
 func byUrgencyAndArrival(a, b *line) int {
-	return cmp.Or(trueFirst(a.claim.Urgent, b.claim.Urgent), cmp.Compare(a.first().arrival, b.first().arrival))
+	return cmp.Or(trueFirst(a.spec.Urgent, b.spec.Urgent), cmp.Compare(a.first().arrival, b.first().arrival))
 }
 
 func trueFirst(a, b bool) int {

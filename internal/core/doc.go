@@ -26,7 +26,7 @@
 //	gitops             Who owns the workload, and is that owner in sync?
 //	helm               Has Helm applied the release that a change belongs to?
 //	disruption         Do the PodDisruptionBudgets allow a disruption?
-//	slot               Does a workload hold a place under the concurrency limits?
+//	slot               Does a workload hold a slot under the concurrency limits?
 //	canary             Which workloads restart first, and may the others follow?
 //
 // What becomes of a request:

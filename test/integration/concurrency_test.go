@@ -134,7 +134,7 @@ var _ = Describe("The limit on concurrent restarts", func() {
 			return strings.Join(strings.Fields(explanation), " ") // The lines are wrapped.
 		}, ContainSubstring("raise the quota"))))
 		Expect(pluginOutput(ctx, "status", "-n", source.Namespace)).To(ContainSubstring(v1alpha1.ReasonConcurrencyLimit),
-			"a blocked rollout keeps its place in its own namespace")
+			"a blocked rollout keeps its slot in its own namespace")
 	}, NodeTimeout(pollTimeout*4))
 
 	It("of a cluster policy holds against an override, and tells an editor what another namespace's crashes block", func(ctx SpecContext) {
@@ -166,7 +166,7 @@ var _ = Describe("The limit on concurrent restarts", func() {
 	}, NodeTimeout(pollTimeout*4))
 
 	It("of the cluster is not taken by workloads that imitate a restart", func(ctx SpecContext) {
-		const limit = 20 // The reserve is four places. The rollouts that earlier specs have left may hold some.
+		const limit = 20 // The reserve is four slots. The rollouts that earlier specs have left may hold some.
 		DeferCleanup(configureKick, "maxConcurrentRestarts=50")
 		configureKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
 		_, source, web := adoptedWeb(ctx)

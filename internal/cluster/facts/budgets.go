@@ -30,20 +30,20 @@ func (r *Resolver) BudgetsOf(ctx context.Context, w *workload.Workload) (assess.
 	return assess.Budgets{Matching: own}, err
 }
 
-// ConcurrencyClaimOf returns the concurrency limits that a restart of the workload counts against.
-func (r *Resolver) ConcurrencyClaimOf(ctx context.Context, w *workload.Workload) (gate.ConcurrencyClaim, error) {
+// SlotSpecOf returns the concurrency limits that a restart of the workload counts against.
+func (r *Resolver) SlotSpecOf(ctx context.Context, w *workload.Workload) (gate.SlotSpec, error) {
 	effective, err := r.EffectivePolicy(ctx, w)
 	if err == nil {
 		err = r.markSingleNamespace(ctx, &effective, w.Key.Namespace)
 	}
 	if err != nil {
-		return gate.ConcurrencyClaim{}, err
+		return gate.SlotSpec{}, err
 	}
 	budgets, err := r.BudgetsOf(ctx, w)
-	return gate.NewConcurrencyClaim(w.Key.Namespace, effective, budgets.Matching, false), err
+	return gate.NewSlotSpec(w.Key.Namespace, effective, budgets.Matching, false), err
 }
 
-// readBudgets reads the budgets of the workload, without their Pods, and what else its concurrency claim needs.
+// readBudgets reads the budgets of the workload, without their Pods, and what else its slot spec needs.
 func (g *Gathering) readBudgets(ctx context.Context) (err error) {
 	if err := g.Resolver.markSingleNamespace(ctx, &g.Facts.Policy, g.Workload.Key.Namespace); err != nil {
 		return err

@@ -16,8 +16,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/slot"
 )
 
-// PlaceFacts reads what slot.Of needs to know of a workload.
-func (r *Resolver) PlaceFacts(ctx context.Context, w *workload.Workload, ownRollout bool) (slot.Facts, error) {
+// SlotFacts reads what slot.Of needs to know of a workload.
+func (r *Resolver) SlotFacts(ctx context.Context, w *workload.Workload, ownRollout bool) (slot.Facts, error) {
 	known := slot.Facts{Stamp: w.Stamp(), StampedAt: w.StampedAt(), Rollout: w.RolloutState(), OwnRollout: ownRollout}
 	if !ownRollout || known.Rollout.Complete {
 		return known, nil

@@ -105,7 +105,7 @@ func withBlocker(in *input, a Assessment) Assessment {
 		a.Blocker.StillDown = in.Readiness.BlockingMember()
 	}
 	a.Standstill = a.Blocker != progress.Blocker{} && !current.NewPodNotReady()
-	// Such a rollout keeps its place in the concurrency limits. If the controller is down, all rollouts begin together when it is back.
+	// Such a rollout keeps its slot under the concurrency limits. If the controller is down, all rollouts begin together when it is back.
 	a.Blocker.NotBegun = !a.Blocker.CannotStart && current.NotBegun(a.Progress.Record)
 	a.RecheckAt = timeutil.Earliest(a.RecheckAt, recheckAt)
 	return a

@@ -24,14 +24,14 @@ type PoolLimit struct {
 	Pool
 	// Limit is the most restarts that may run in the pool at once, including this restart. Zero means no limit.
 	Limit int
-	// Reserve is true if some places stay free for other namespaces.
+	// Reserve is true if some slots stay free for other namespaces.
 	Reserve bool
 	// HowToRaise says who can raise the limit, and where. It is empty if nobody can.
 	HowToRaise string
 }
 
-// ConcurrencyClaim lists the concurrency limits that a restart counts against.
-type ConcurrencyClaim struct {
+// SlotSpec describes the slot that a restart needs or holds: the concurrency limits that it counts against, and how it counts.
+type SlotSpec struct {
 	Namespace string
 	Limits    []PoolLimit
 	// Urgent puts the restart ahead of the other waiting restarts of its namespace.
@@ -43,14 +43,14 @@ type ConcurrencyClaim struct {
 	Unrecorded bool
 	// Stalled is true if the request of a running restart is Stalled. Only messages depend on it.
 	Stalled bool
-	// KeepsPlace is true for the next restart of a workload that holds a place, which takes nothing from the reserve.
-	KeepsPlace bool
+	// KeepsSlot is true for the next restart of a workload that holds a slot, which takes nothing from the reserve.
+	KeepsSlot bool
 }
 
-// NewConcurrencyClaim counts a restart against its policies and its PodDisruptionBudgets. The workloads of one budget restart one at a
+// NewSlotSpec counts a restart against its policies and its PodDisruptionBudgets. The workloads of one budget restart one at a
 // time. A restart that may ignore a budget still counts against the restarts that respect it.
-func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets []disruption.Budget, override bool) ConcurrencyClaim {
-	claim := ConcurrencyClaim{Namespace: namespace}
+func NewSlotSpec(namespace string, effective policy.Effective, budgets []disruption.Budget, override bool) SlotSpec {
+	spec := SlotSpec{Namespace: namespace}
 	for _, p := range effective.Policies {
 		limit := PoolLimit{Pool: Pool{Namespace: namespace, Name: "maxConcurrent of policy " + p.Name}, Limit: p.MaxConcurrent}
 		who := "whoever may edit policies in this namespace"
@@ -62,26 +62,26 @@ func NewConcurrencyClaim(namespace string, effective policy.Effective, budgets [
 			limit.Reserve = HasReserve(p)
 			limit.HowToRaise = who + " can raise spec.restart.maxConcurrent of " + p.DisplayName()
 		}
-		claim.Limits = append(claim.Limits, limit)
+		spec.Limits = append(spec.Limits, limit)
 	}
 	for _, budget := range budgets {
 		limit := PoolLimit{Pool: Pool{namespace, "the PodDisruptionBudget " + budget.Name}}
 		if effective.RespectsBudgets() && !override {
 			limit.Limit = 1
 		}
-		claim.Limits = append(claim.Limits, limit)
+		spec.Limits = append(spec.Limits, limit)
 	}
-	return claim
+	return spec
 }
 
-// HasReserve reports whether the limit of a policy keeps places free for its other namespaces.
+// HasReserve reports whether the limit of a policy keeps slots free for its other namespaces.
 func HasReserve(p policy.Policy) bool {
 	return p.Cluster && !p.SingleNamespace && p.MaxConcurrent > reserveFactor
 }
 
 // WithCanaryLimits adds a limit on the number of canaries for each change. Without it, two workloads that are reconciled at the same
 // moment could each choose itself as the canary.
-func (c ConcurrencyClaim) WithCanaryLimits(roles []canary.Role) ConcurrencyClaim {
+func (c SlotSpec) WithCanaryLimits(roles []canary.Role) SlotSpec {
 	for _, role := range roles {
 		pool := Pool{c.Namespace, "the number of canaries for " + role.Source.DisplayName()}
 		if role.SharedBy != "" {
@@ -92,7 +92,7 @@ func (c ConcurrencyClaim) WithCanaryLimits(roles []canary.Role) ConcurrencyClaim
 	return c
 }
 
-// Equal reports whether two claims of a workload are the same.
-func (c ConcurrencyClaim) Equal(other ConcurrencyClaim) bool {
+// Equal reports whether two slot specs of a workload are the same.
+func (c SlotSpec) Equal(other SlotSpec) bool {
 	return c.Urgent == other.Urgent && c.Standstill == other.Standstill && slices.Equal(c.Limits, other.Limits)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-func claimUnder(namespace string, p policy.Policy, override bool, budgets ...disruption.Budget) gate.ConcurrencyClaim {
-	return gate.NewConcurrencyClaim(namespace, effective(p), budgets, override)
+func specUnder(namespace string, p policy.Policy, override bool, budgets ...disruption.Budget) gate.SlotSpec {
+	return gate.NewSlotSpec(namespace, effective(p), budgets, override)
 }
 
 func deployment(namespace string, n int) canary.ID {
@@ -22,16 +22,16 @@ func deployment(namespace string, n int) canary.ID {
 
 func TestWhichConcurrencyLimitIsReached(t *testing.T) {
 	budget := disruption.Budget{Name: "web"}
-	unlimited := claimUnder("shop", policy.Policy{Name: "p"}, false)
-	two := claimUnder("shop", policy.Policy{Name: "p", MaxConcurrent: 2}, false)
-	underBudget := claimUnder("shop", policy.Policy{Name: "p"}, false, budget)
-	asCanary := func(namespace, sharedBy string) gate.ConcurrencyClaim {
-		return gate.ConcurrencyClaim{Namespace: namespace}.WithCanaryLimits([]canary.Role{{NotStarted: 1, SharedBy: sharedBy}})
+	unlimited := specUnder("shop", policy.Policy{Name: "p"}, false)
+	two := specUnder("shop", policy.Policy{Name: "p", MaxConcurrent: 2}, false)
+	underBudget := specUnder("shop", policy.Policy{Name: "p"}, false, budget)
+	asCanary := func(namespace, sharedBy string) gate.SlotSpec {
+		return gate.SlotSpec{Namespace: namespace}.WithCanaryLimits([]canary.Role{{NotStarted: 1, SharedBy: sharedBy}})
 	}
 	for name, tc := range map[string]struct {
-		running     gate.ConcurrencyClaim
+		running     gate.SlotSpec
 		count       int
-		next        gate.ConcurrencyClaim
+		next        gate.SlotSpec
 		cluster     int
 		wantInWords string
 	}{
@@ -41,8 +41,8 @@ func TestWhichConcurrencyLimitIsReached(t *testing.T) {
 		"below the cluster's limit":    {unlimited, 2, unlimited, 3, ""},
 		"at the cluster's limit":       {unlimited, 3, unlimited, 3, "cluster-wide concurrency limit of 3"},
 		"under one budget":             {underBudget, 1, underBudget, 0, "the PodDisruptionBudget web"},
-		"an override ignores a budget": {underBudget, 1, claimUnder("shop", policy.Policy{}, true, budget), 0, ""},
-		"a policy ignores a budget":    {underBudget, 1, claimUnder("shop", policy.Policy{IgnoresBudgets: true}, false, budget), 0, ""},
+		"an override ignores a budget": {underBudget, 1, specUnder("shop", policy.Policy{}, true, budget), 0, ""},
+		"a policy ignores a budget":    {underBudget, 1, specUnder("shop", policy.Policy{IgnoresBudgets: true}, false, budget), 0, ""},
 		"canaries of two namespaces":   {asCanary("bank", ""), 1, asCanary("shop", ""), 0, ""},
 		"canaries of a shared source":  {asCanary("bank", "all"), 1, asCanary("shop", "all"), 0, "the number of canaries"},
 	} {
@@ -59,20 +59,20 @@ func TestWhichConcurrencyLimitIsReached(t *testing.T) {
 	}
 }
 
-func TestClaimsDifferByTheirLimitsAndTheirUrgency(t *testing.T) {
-	claim := claimUnder("shop", policy.Policy{MaxConcurrent: 1}, false)
-	urgent := claim
+func TestSlotSpecsDifferByTheirLimitsAndTheirUrgency(t *testing.T) {
+	spec := specUnder("shop", policy.Policy{MaxConcurrent: 1}, false)
+	urgent := spec
 	urgent.Urgent = true
-	same := claimUnder("shop", policy.Policy{MaxConcurrent: 1}, false)
-	if !claim.Equal(same) || claim.Equal(urgent) || claim.Equal(claimUnder("shop", policy.Policy{MaxConcurrent: 2}, false)) {
-		t.Error("claims are compared wrongly")
+	same := specUnder("shop", policy.Policy{MaxConcurrent: 1}, false)
+	if !spec.Equal(same) || spec.Equal(urgent) || spec.Equal(specUnder("shop", policy.Policy{MaxConcurrent: 2}, false)) {
+		t.Error("specs are compared wrongly")
 	}
 }
 
 // fill starts restarts until a limit is reached, and returns how many.
-func fill(usage *gate.Usage, claim gate.ConcurrencyClaim) (started int) {
-	for ; started < 100 && usage.Allows(claim); started++ {
-		usage.Set(deployment(claim.Namespace, usage.InNamespace(claim.Namespace)), claim)
+func fill(usage *gate.Usage, spec gate.SlotSpec) (started int) {
+	for ; started < 100 && usage.Allows(spec); started++ {
+		usage.Set(deployment(spec.Namespace, usage.InNamespace(spec.Namespace)), spec)
 	}
 	return started
 }
@@ -92,7 +92,7 @@ func TestTheClusterLimitKeepsAReserveForOtherNamespaces(t *testing.T) {
 	} {
 		usage := gate.Usage{ClusterLimit: tc.limit}
 		for n, want := range tc.want {
-			if got := fill(&usage, claimUnder(fmt.Sprint("team", n), tc.policy, false)); got != want {
+			if got := fill(&usage, specUnder(fmt.Sprint("team", n), tc.policy, false)); got != want {
 				t.Errorf("%s: namespace %d starts %d restarts, want %d", name, n, got, want)
 			}
 		}
@@ -101,34 +101,34 @@ func TestTheClusterLimitKeepsAReserveForOtherNamespaces(t *testing.T) {
 
 func TestTheReserveIsExplainedAndDoesNotBlockAFixForARunningRestart(t *testing.T) {
 	usage := gate.Usage{ClusterLimit: 50}
-	claim := gate.ConcurrencyClaim{Namespace: "shop"}
-	fill(&usage, claim)
-	if got := usage.LimitMessage(claim, false); !strings.Contains(got, "share of the cluster-wide concurrency limit of 50") {
+	spec := gate.SlotSpec{Namespace: "shop"}
+	fill(&usage, spec)
+	if got := usage.LimitMessage(spec, false); !strings.Contains(got, "share of the cluster-wide concurrency limit of 50") {
 		t.Error(got)
 	}
-	claim.KeepsPlace = true
-	if !usage.Allows(claim) {
-		t.Error("the next restart of a workload that holds a place has to wait")
+	spec.KeepsSlot = true
+	if !usage.Allows(spec) {
+		t.Error("the next restart of a workload that holds a slot has to wait")
 	}
 }
 
 func TestARestartAtAStandstillCountsOnlyForItsOwnNamespace(t *testing.T) {
 	usage := gate.Usage{ClusterLimit: 2}
-	if own := fill(&usage, gate.ConcurrencyClaim{Namespace: "stuck", Standstill: true}); own != 2 {
+	if own := fill(&usage, gate.SlotSpec{Namespace: "stuck", Standstill: true}); own != 2 {
 		t.Errorf("its own namespace starts %d", own)
 	}
-	if other := fill(&usage, gate.ConcurrencyClaim{Namespace: "shop"}); other != 2 {
+	if other := fill(&usage, gate.SlotSpec{Namespace: "shop"}); other != 2 {
 		t.Errorf("another namespace starts %d", other)
 	}
 }
 
-func TestTheHoldersOfALimitAreNamedAsFarAsTheReaderMayKnowThem(t *testing.T) {
+func TestTheSlotHoldersOfALimitAreNamedAsFarAsTheReaderMayKnowThem(t *testing.T) {
 	usage := gate.Usage{ClusterLimit: 2}
 	for _, namespace := range []string{"shop", "bank"} {
-		usage.Set(deployment(namespace, 0), gate.ConcurrencyClaim{Namespace: namespace})
+		usage.Set(deployment(namespace, 0), gate.SlotSpec{Namespace: namespace})
 	}
 	for mayKnow, want := range map[bool]string{false: "deployment/web0, and by 1 restart in another namespace", true: "bank"} {
-		got := usage.LimitMessage(gate.ConcurrencyClaim{Namespace: "shop"}, mayKnow)
+		got := usage.LimitMessage(gate.SlotSpec{Namespace: "shop"}, mayKnow)
 		if !strings.Contains(got, want) || strings.Contains(got, "bank") != mayKnow {
 			t.Errorf("may know other namespaces %t: %s", mayKnow, got)
 		}
@@ -137,22 +137,22 @@ func TestTheHoldersOfALimitAreNamedAsFarAsTheReaderMayKnowThem(t *testing.T) {
 
 func TestARestartThatEndsMakesRoom(t *testing.T) {
 	usage := gate.Usage{ClusterLimit: 1}
-	claim := gate.ConcurrencyClaim{Namespace: "shop"}
-	usage.Set(deployment("shop", 0), claim)
+	spec := gate.SlotSpec{Namespace: "shop"}
+	usage.Set(deployment("shop", 0), spec)
 	usage.Remove(deployment("shop", 0))
-	if !usage.Allows(claim) || usage.InNamespace("shop") != 0 {
+	if !usage.Allows(spec) || usage.InNamespace("shop") != 0 {
 		t.Errorf("the restart is still counted: %+v", usage)
 	}
 }
 
-func TestOnlyTheHoldersOfTheReachedLimitAreNamed(t *testing.T) {
-	limited := func(namespace string) gate.ConcurrencyClaim {
-		return claimUnder(namespace, policy.Policy{Name: "all", Cluster: true, MaxConcurrent: 1}, false)
+func TestOnlyTheSlotHoldersOfTheReachedLimitAreNamed(t *testing.T) {
+	limited := func(namespace string) gate.SlotSpec {
+		return specUnder(namespace, policy.Policy{Name: "all", Cluster: true, MaxConcurrent: 1}, false)
 	}
 	for holder, want := range map[string]string{"shop": "held by deployment/web0", "bank": "held by 1 restart in another namespace"} {
 		var usage gate.Usage
 		usage.Set(deployment(holder, 0), limited(holder))
-		usage.Set(deployment("shop", 1), gate.ConcurrencyClaim{Namespace: "shop"})
+		usage.Set(deployment("shop", 1), gate.SlotSpec{Namespace: "shop"})
 		if got := usage.LimitMessage(limited("shop"), false); !strings.HasSuffix(got, want) {
 			t.Errorf("%q, want the end %q", got, want)
 		}
@@ -163,10 +163,10 @@ func TestUnrecordedRestartsTakeNoMoreThanTheShareOfTheirNamespace(t *testing.T) 
 	for _, tc := range []struct{ limit, unrecorded, leftForOthers int }{{1, 2, 0}, {4, 9, 0}, {5, 3, 2}, {5, 9, 1}, {10, 20, 2}} {
 		usage := gate.Usage{ClusterLimit: tc.limit}
 		for i := range tc.unrecorded {
-			usage.Set(canary.ID{Namespace: "many", Name: fmt.Sprint(i)}, gate.ConcurrencyClaim{Namespace: "many", Unrecorded: true})
+			usage.Set(canary.ID{Namespace: "many", Name: fmt.Sprint(i)}, gate.SlotSpec{Namespace: "many", Unrecorded: true})
 		}
-		if got := fill(&usage, gate.ConcurrencyClaim{Namespace: "other"}); got != tc.leftForOthers {
-			t.Errorf("%+v: another namespace gets %d places", tc, got)
+		if got := fill(&usage, gate.SlotSpec{Namespace: "other"}); got != tc.leftForOthers {
+			t.Errorf("%+v: another namespace gets %d slots", tc, got)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// reserveFactor keeps places of a shared limit free for other namespaces. A namespace starts a restart only while it runs fewer than
-// this many times the free places. Alone in the cluster, it gets 40 of 50 places, and 4 of 4.
+// reserveFactor keeps slots of a shared limit free for other namespaces. A namespace starts a restart only while it runs fewer than
+// this many times the free slots. Alone in the cluster, it gets 40 of 50 slots, and 4 of 4.
 const reserveFactor = 4
 
 // clusterPool has every restart.
@@ -21,7 +21,7 @@ type Usage struct {
 	// ClusterLimit is how many restarts may run in the cluster, zero for any number.
 	ClusterLimit int
 
-	running map[canary.ID]ConcurrencyClaim
+	running map[canary.ID]SlotSpec
 	// The counts have no zero values.
 	inPool      map[Pool]int
 	inNamespace map[namespaceInPool]int
@@ -37,35 +37,35 @@ type namespaceInPool struct {
 }
 
 // Set counts the restart of a workload, in place of its earlier restart.
-func (u *Usage) Set(id canary.ID, claim ConcurrencyClaim) {
+func (u *Usage) Set(id canary.ID, spec SlotSpec) {
 	u.Remove(id)
 	if u.running == nil {
-		u.running = map[canary.ID]ConcurrencyClaim{}
+		u.running = map[canary.ID]SlotSpec{}
 		u.inPool = map[Pool]int{}
 		u.inNamespace = map[namespaceInPool]int{}
 		u.unrecorded = map[namespaceInPool]int{}
 		u.standing = map[namespaceInPool]int{}
 	}
-	u.running[id] = claim
-	u.count(claim, 1)
+	u.running[id] = spec
+	u.count(spec, 1)
 }
 
 // Remove stops counting the restart of a workload.
 func (u *Usage) Remove(id canary.ID) {
-	if claim, running := u.running[id]; running {
+	if spec, running := u.running[id]; running {
 		delete(u.running, id)
-		u.count(claim, -1)
+		u.count(spec, -1)
 	}
 }
 
-func (u *Usage) count(claim ConcurrencyClaim, step int) {
-	for _, limit := range u.limitsOf(claim) {
-		addTo(u.inNamespace, namespaceInPool{claim.Namespace, limit.Pool}, step)
-		if claim.Unrecorded {
-			addTo(u.unrecorded, namespaceInPool{claim.Namespace, limit.Pool}, step)
+func (u *Usage) count(spec SlotSpec, step int) {
+	for _, limit := range u.limitsOf(spec) {
+		addTo(u.inNamespace, namespaceInPool{spec.Namespace, limit.Pool}, step)
+		if spec.Unrecorded {
+			addTo(u.unrecorded, namespaceInPool{spec.Namespace, limit.Pool}, step)
 		}
-		if claim.Standstill {
-			addTo(u.standing, namespaceInPool{claim.Namespace, limit.Pool}, step)
+		if spec.Standstill {
+			addTo(u.standing, namespaceInPool{spec.Namespace, limit.Pool}, step)
 		} else {
 			addTo(u.inPool, limit.Pool, step)
 		}
@@ -78,8 +78,8 @@ func addTo[K comparable](counts map[K]int, key K, step int) {
 	}
 }
 
-func (u *Usage) limitsOf(claim ConcurrencyClaim) []PoolLimit {
-	return append(slices.Clip(claim.Limits), PoolLimit{
+func (u *Usage) limitsOf(spec SlotSpec) []PoolLimit {
+	return append(slices.Clip(spec.Limits), PoolLimit{
 		Pool: clusterPool, Limit: u.ClusterLimit, Reserve: true,
 		HowToRaise: "a cluster administrator can raise the chart value maxConcurrentRestarts",
 	})
@@ -90,18 +90,18 @@ func (u *Usage) InNamespace(namespace string) int {
 	return u.inNamespace[namespaceInPool{namespace, clusterPool}]
 }
 
-// Allows reports whether every limit of a claim allows one more restart.
-func (u *Usage) Allows(claim ConcurrencyClaim) bool {
-	_, _, reached := u.reachedLimit(claim)
+// Allows reports whether every limit of a slot spec allows one more restart.
+func (u *Usage) Allows(spec SlotSpec) bool {
+	_, _, reached := u.reachedLimit(spec)
 	return !reached
 }
 
-// reachedLimit returns the limit that blocks a claim, and whether its free places are reserved for other namespaces.
-func (u *Usage) reachedLimit(claim ConcurrencyClaim) (limit PoolLimit, byReserve, reached bool) {
-	for _, limit := range u.limitsOf(claim) {
-		own := namespaceInPool{claim.Namespace, limit.Pool}
-		free := limit.Limit - u.inPool[limit.Pool] - u.standing[own] + u.imitations(limit, claim.Namespace)
-		onlyReserveLeft := limit.Reserve && !claim.KeepsPlace && u.inNamespace[own] >= reserveFactor*free
+// reachedLimit returns the limit that blocks a restart, and whether its free slots are reserved for other namespaces.
+func (u *Usage) reachedLimit(spec SlotSpec) (limit PoolLimit, byReserve, reached bool) {
+	for _, limit := range u.limitsOf(spec) {
+		own := namespaceInPool{spec.Namespace, limit.Pool}
+		free := limit.Limit - u.inPool[limit.Pool] - u.standing[own] + u.imitations(limit, spec.Namespace)
+		onlyReserveLeft := limit.Reserve && !spec.KeepsSlot && u.inNamespace[own] >= reserveFactor*free
 		if full := free <= 0 || onlyReserveLeft; full && limit.Limit > 0 {
 			return limit, free > 0, true
 		}
@@ -121,8 +121,8 @@ func (u *Usage) imitations(limit PoolLimit, namespace string) (n int) {
 	return n
 }
 
-// holders returns the restarts that count against a limit for a namespace.
-func (u *Usage) holders(limit PoolLimit, namespace string) (ids []canary.ID) {
+// slotHolders returns the restarts that count against a limit for a namespace.
+func (u *Usage) slotHolders(limit PoolLimit, namespace string) (ids []canary.ID) {
 	for id, other := range u.running {
 		inPool := limit.Pool == clusterPool || slices.ContainsFunc(other.Limits, func(l PoolLimit) bool { return l.Pool == limit.Pool })
 		if standsElsewhere := other.Standstill && id.Namespace != namespace; inPool && !standsElsewhere {
@@ -132,16 +132,16 @@ func (u *Usage) holders(limit PoolLimit, namespace string) (ids []canary.ID) {
 	return ids
 }
 
-// BlockedByStalled reports whether a claim waits for a limit whose holders are all stalled, so that no place will be free soon.
-func (u *Usage) BlockedByStalled(claim ConcurrencyClaim) bool {
-	limit, _, reached := u.reachedLimit(claim)
-	return reached && !slices.ContainsFunc(u.holders(limit, claim.Namespace), func(id canary.ID) bool { return !u.running[id].Stalled })
+// BlockedByStalled reports whether a restart waits for a limit whose slots are all held by stalled restarts.
+func (u *Usage) BlockedByStalled(spec SlotSpec) bool {
+	limit, _, reached := u.reachedLimit(spec)
+	return reached && !slices.ContainsFunc(u.slotHolders(limit, spec.Namespace), func(id canary.ID) bool { return !u.running[id].Stalled })
 }
 
-// LimitMessage describes the limit that blocks a restart, and is empty for none. It names the restarts that hold the limit. Those in other
+// LimitMessage describes the limit that blocks a restart, and is empty for none. It names the restarts that hold its slots. Those in other
 // namespaces are only counted, unless the reader may know them.
-func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) string {
-	limit, byReserve, reached := u.reachedLimit(claim)
+func (u *Usage) LimitMessage(spec SlotSpec, nameOtherNamespaces bool) string {
+	limit, byReserve, reached := u.reachedLimit(spec)
 	if !reached {
 		return ""
 	}
@@ -154,9 +154,9 @@ func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) s
 	}
 	var named []string
 	unnamed := 0
-	for _, id := range u.holders(limit, claim.Namespace) {
+	for _, id := range u.slotHolders(limit, spec.Namespace) {
 		switch {
-		case id.Namespace == claim.Namespace:
+		case id.Namespace == spec.Namespace:
 			named = append(named, id.String())
 		case nameOtherNamespaces:
 			named = append(named, id.Qualified())
@@ -174,7 +174,7 @@ func (u *Usage) LimitMessage(claim ConcurrencyClaim, nameOtherNamespaces bool) s
 	}
 	message := fmt.Sprintf("waiting for other restarts to finish: the %s is reached, and at the last check it was held by %s",
 		name, strings.Join(holders, ", and by "))
-	if u.BlockedByStalled(claim) && limit.HowToRaise != "" {
+	if u.BlockedByStalled(spec) && limit.HowToRaise != "" {
 		message = textutil.JoinParts(message+", all stalled", limit.HowToRaise)
 	}
 	return message

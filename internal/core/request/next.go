@@ -54,8 +54,8 @@ type Step struct {
 	Checked freshness.Changes
 	// CheckedScopes are the scopes that Checked relies on.
 	CheckedScopes freshness.Scopes
-	// Claim lists the concurrency limits that the restart counts against. It is valid for NeedConcurrency too.
-	Claim gate.ConcurrencyClaim
+	// SlotSpec lists the concurrency limits that the restart counts against. It is valid for NeedConcurrency too.
+	SlotSpec gate.SlotSpec
 	// Cause is the message of a wait without its Advice. Both are empty for a request that has ended.
 	Cause  string
 	Advice advice.Steps
@@ -101,8 +101,8 @@ func (d decision) step() Step {
 		return step
 	}
 	if !step.Status.Phase.Terminal() {
-		step.Claim = restartOf(d).concurrencyClaim(step.RecheckAt)
-		step.Claim.Standstill = d.Standstill && requeststatus.StageOf(&step.Status) == requeststatus.RollingOut
+		step.SlotSpec = restartOf(d).slotSpec(step.RecheckAt)
+		step.SlotSpec.Standstill = d.Standstill && requeststatus.StageOf(&step.Status) == requeststatus.RollingOut
 	}
 	step.RecheckAt = timeutil.Earliest(step.RecheckAt, d.Soak.EndsAt)
 	changed := step.Status

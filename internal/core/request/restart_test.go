@@ -104,8 +104,8 @@ func TestAnOverrideKeepsTheCanariesThatItDoesNotBypass(t *testing.T) {
 
 func TestAnUrgentRestartReservesNoSlotThroughALongWait(t *testing.T) {
 	r := restartOf(decisionWith(func(d *decision) { d.Urgent = true }))
-	if !r.concurrencyClaim(decidedAt.Add(time.Second)).Urgent || r.concurrencyClaim(decidedAt.Add(time.Hour)).Urgent {
-		t.Error("the claim does not depend on the end of the wait")
+	if !r.slotSpec(decidedAt.Add(time.Second)).Urgent || r.slotSpec(decidedAt.Add(time.Hour)).Urgent {
+		t.Error("the spec does not depend on the end of the wait")
 	}
 }
 

@@ -1,5 +1,5 @@
-// Package slot decides whether a workload holds a place under the concurrency limits, for a reconcile, a new leader and the plugin alike.
-// gate.Usage counts the holders, and says whether a place is free.
+// Package slot decides whether a workload holds a slot under the concurrency limits, for a reconcile, a new leader and the plugin alike.
+// gate.Usage counts the slots, and says whether one is free. The limiter in controllers/restarts grants and releases them.
 package slot
 
 import (
@@ -29,12 +29,12 @@ type Facts struct {
 	Decided bool
 }
 
-// Reason says why a workload holds a place.
+// Reason says why a workload holds a slot.
 type Reason int
 
 // The reasons.
 const (
-	// None: the workload holds no place.
+	// None: the workload holds no slot.
 	None Reason = iota
 	// Recorded: the request shows a restart, from the decision until the last old Pod is gone, that does not wait for a user.
 	Recorded
@@ -44,20 +44,20 @@ const (
 	Unrecorded
 )
 
-// Hold is the answer for one workload.
-type Hold struct {
+// State says whether one workload holds a slot, and why.
+type State struct {
 	Reason Reason
 	// Until is when an Unrecorded rollout stops counting, because no request would end it. It is zero for the other reasons.
 	Until time.Time
-	// PassesOn is true if a place that the workload has serves its next restart too, because that restart replaces a running one.
+	// PassesOn is true if a slot that the workload has serves its next restart too, because that restart replaces a running one.
 	PassesOn bool
 }
 
 // Held reports whether the workload counts against its limits.
-func (h Hold) Held() bool { return h.Reason != None }
+func (s State) Held() bool { return s.Reason != None }
 
-// Of decides whether a workload holds a place. The status is empty for a workload without a request.
-func Of(status *v1alpha1.KickRequestStatus, facts Facts, now time.Time) Hold {
+// Of decides whether a workload holds a slot. The status is empty for a workload without a request.
+func Of(status *v1alpha1.KickRequestStatus, facts Facts, now time.Time) State {
 	next := status.CurrentRollout
 	unwritten := next != nil && next.Stamp != "" && !next.Issued
 	onTemplate := unwritten && next.Stamp == facts.Stamp
@@ -66,22 +66,22 @@ func Of(status *v1alpha1.KickRequestStatus, facts Facts, now time.Time) Hold {
 	// The retry of a denied patch is not stored before it is sent.
 	retried := requeststatus.StageOf(status) == requeststatus.RestartDenied && !facts.PatchedAt.IsZero()
 
-	state := facts.Rollout
+	current := facts.Rollout
 	restartedAt := cmp.Or(facts.PatchedAt, timeutil.Latest(requeststatus.StampTime(facts.Stamp), facts.StampedAt))
-	stands := state.Complete || state.Paused || state.OnDelete
+	stands := current.Complete || current.Paused || current.OnDelete
 	runs := facts.OwnRollout && !stands && now.Sub(restartedAt).Abs() < facts.Deadline
 
-	hold := Hold{PassesOn: followed && !state.Complete}
+	state := State{PassesOn: followed && !current.Complete}
 	switch {
 	case requeststatus.Restarting(status):
-		hold.Reason = Recorded
+		state.Reason = Recorded
 	case onTemplate && !facts.Decided:
-		hold.Reason = Patched
+		state.Reason = Patched
 	case runs && !followed:
-		hold.Reason = Unrecorded
-		hold.Until = restartedAt.Add(facts.Deadline)
+		state.Reason = Unrecorded
+		state.Until = restartedAt.Add(facts.Deadline)
 	case retried && !facts.Decided:
-		hold.Reason = Patched
+		state.Reason = Patched
 	}
-	return hold
+	return state
 }

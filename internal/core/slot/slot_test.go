@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
-func TestWhoHoldsAPlace(t *testing.T) {
+func TestWhoHoldsASlot(t *testing.T) {
 	const stamp, later = "2026-11-30T04:00:00Z", "2026-11-30T04:00:30Z"
 	restartedAt := requeststatus.StampTime(stamp)
 	now := restartedAt.Add(time.Minute)
@@ -29,33 +29,33 @@ func TestWhoHoldsAPlace(t *testing.T) {
 	complete := func(f *Facts) { f.Rollout.Complete = true }
 	patched := func(f *Facts) { f.PatchedAt = now }
 	decided := func(f *Facts) { f.Decided = true }
-	unrecorded := Hold{Reason: Unrecorded, Until: restartedAt.Add(time.Hour)}
+	unrecorded := State{Reason: Unrecorded, Until: restartedAt.Add(time.Hour)}
 	for name, tc := range map[string]struct {
 		status v1alpha1.KickRequestStatus
 		edits  edits
-		want   Hold
+		want   State
 	}{
-		"a decided restart":    {status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, later, false), nil, Hold{Reason: Recorded}},
-		"a rollout":            {executing(v1alpha1.ReasonRollingOut), nil, Hold{Reason: Recorded, PassesOn: true}},
-		"crashing Pods":        {executing(v1alpha1.ReasonPodsCrashing), nil, Hold{Reason: Recorded, PassesOn: true}},
-		"a soak":               {executing(v1alpha1.ReasonSoaking), edits{complete}, Hold{Reason: Recorded}},
-		"a wait for the user":  {executing(v1alpha1.ReasonPaused), nil, Hold{PassesOn: true}},
-		"a failed rollout":     {status(v1alpha1.PhaseFailed, "", stamp, true), nil, Hold{PassesOn: true}},
-		"a denial":             {denied(later), edits{complete}, Hold{}},
-		"its retry is sent":    {denied(later), edits{complete, patched}, Hold{Reason: Patched}},
-		"its retry is denied":  {denied(later), edits{complete, patched, decided}, Hold{}},
-		"its retry is written": {denied(stamp), edits{complete}, Hold{Reason: Patched}},
+		"a decided restart":    {status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, later, false), nil, State{Reason: Recorded}},
+		"a rollout":            {executing(v1alpha1.ReasonRollingOut), nil, State{Reason: Recorded, PassesOn: true}},
+		"crashing Pods":        {executing(v1alpha1.ReasonPodsCrashing), nil, State{Reason: Recorded, PassesOn: true}},
+		"a soak":               {executing(v1alpha1.ReasonSoaking), edits{complete}, State{Reason: Recorded}},
+		"a wait for the user":  {executing(v1alpha1.ReasonPaused), nil, State{PassesOn: true}},
+		"a failed rollout":     {status(v1alpha1.PhaseFailed, "", stamp, true), nil, State{PassesOn: true}},
+		"a denial":             {denied(later), edits{complete}, State{}},
+		"its retry is sent":    {denied(later), edits{complete, patched}, State{Reason: Patched}},
+		"its retry is denied":  {denied(later), edits{complete, patched, decided}, State{}},
+		"its retry is written": {denied(stamp), edits{complete}, State{Reason: Patched}},
 
 		"a denial during a rollout": {denied(later), nil, unrecorded},
 		"a deleted request":         {deleted, nil, unrecorded},
-		"… with a late patch":       {deleted, edits{patched}, Hold{Reason: Unrecorded, Until: now.Add(time.Hour)}},
-		"… by an earlier leader":    {deleted, edits{func(f *Facts) { f.StampedAt = now }}, Hold{Reason: Unrecorded, Until: now.Add(time.Hour)}},
-		"… once complete":           {deleted, edits{complete}, Hold{}},
-		"… once paused":             {deleted, edits{func(f *Facts) { f.Rollout.Paused = true }}, Hold{}},
-		"… with OnDelete":           {deleted, edits{func(f *Facts) { f.Rollout.OnDelete = true }}, Hold{}},
-		"… at the deadline":         {deleted, edits{func(f *Facts) { f.Deadline = time.Minute }}, Hold{}},
-		"somebody else's rollout":   {deleted, edits{func(f *Facts) { f.OwnRollout = false }}, Hold{}},
-		"a stamp from the future":   {deleted, edits{func(f *Facts) { f.Stamp = "2030-01-01T00:00:00Z" }}, Hold{}},
+		"… with a late patch":       {deleted, edits{patched}, State{Reason: Unrecorded, Until: now.Add(time.Hour)}},
+		"… by an earlier leader":    {deleted, edits{func(f *Facts) { f.StampedAt = now }}, State{Reason: Unrecorded, Until: now.Add(time.Hour)}},
+		"… once complete":           {deleted, edits{complete}, State{}},
+		"… once paused":             {deleted, edits{func(f *Facts) { f.Rollout.Paused = true }}, State{}},
+		"… with OnDelete":           {deleted, edits{func(f *Facts) { f.Rollout.OnDelete = true }}, State{}},
+		"… at the deadline":         {deleted, edits{func(f *Facts) { f.Deadline = time.Minute }}, State{}},
+		"somebody else's rollout":   {deleted, edits{func(f *Facts) { f.OwnRollout = false }}, State{}},
+		"a stamp from the future":   {deleted, edits{func(f *Facts) { f.Stamp = "2030-01-01T00:00:00Z" }}, State{}},
 	} {
 		facts := Facts{Stamp: stamp, OwnRollout: true, Deadline: time.Hour}
 		for _, edit := range tc.edits {

@@ -19,7 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
-// checkConcurrency counts the restarts of other workloads, and says which limit is reached. Only the leader knows every holder, so the
+// checkConcurrency counts the restarts of other workloads, and says which limit is reached. Only the leader knows every slot, so the
 // request has the last word on a wait.
 func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (limitReached string, err error) {
 	if r.others, err = r.otherRequests(ctx); err != nil {
@@ -34,29 +34,29 @@ func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (
 	}
 	usage := &gate.Usage{ClusterLimit: r.installed.MaxConcurrent()}
 	for key, other := range r.others {
-		if key != r.target.Key && r.holdsPlace(ctx, g, key, &other.Status) {
-			claim := claimOf(ctx, g, key)
-			claim.Stalled = requeststatus.IsStalled(&other.Status)
-			claim.Standstill = quoted == "" && other.Status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
-			usage.Set(key.ID(), claim)
+		if key != r.target.Key && r.holdsSlot(ctx, g, key, &other.Status) {
+			spec := slotSpecOf(ctx, g, key)
+			spec.Stalled = requeststatus.IsStalled(&other.Status)
+			spec.Standstill = quoted == "" && other.Status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
+			usage.Set(key.ID(), spec)
 		}
 	}
 	manualPending := r.request != nil && requeststatus.ManualRestartPending(r.request)
 	overrides := manualPending && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
 	afterOverride := g.Facts.Policy.AfterOverride(overrides, overrides && r.request.Spec.Manual.ClusterOverride)
-	claim := gate.NewConcurrencyClaim(r.target.Key.Namespace, g.Facts.Policy, g.Facts.Budgets.Matching, !afterOverride.RespectsBudgets())
-	return cmp.Or(usage.LimitMessage(claim, true), quoted), nil
+	spec := gate.NewSlotSpec(r.target.Key.Namespace, g.Facts.Policy, g.Facts.Budgets.Matching, !afterOverride.RespectsBudgets())
+	return cmp.Or(usage.LimitMessage(spec, true), quoted), nil
 }
 
-// holdsPlace reads the workload only if its request hints at a rollout that the request does not follow. A preview has too many workloads
+// holdsSlot reads the workload only if its request hints at a rollout that the request does not follow. A preview has too many workloads
 // for that.
-func (r *factReader) holdsPlace(ctx context.Context, g *facts.Gathering, key workload.Key, status *v1alpha1.KickRequestStatus) bool {
+func (r *factReader) holdsSlot(ctx context.Context, g *facts.Gathering, key workload.Key, status *v1alpha1.KickRequestStatus) bool {
 	var known slot.Facts
 	stage := requeststatus.StageOf(status)
 	recreated := stage == requeststatus.AwaitingRollout && len(status.History) == 0
 	if hints := recreated || stage == requeststatus.RestartDenied; hints && !r.isPreview() {
 		if w, _ := g.Resolver.Workloads.GetLive(ctx, key); w != nil {
-			known, _ = g.Resolver.PlaceFacts(ctx, w, w.HasOwnStamp()) // Without its policies, the request alone decides.
+			known, _ = g.Resolver.SlotFacts(ctx, w, w.HasOwnStamp()) // Without its policies, the request alone decides.
 		}
 	}
 	return slot.Of(status, known, r.cluster.Now()).Held()
@@ -92,16 +92,16 @@ func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alp
 	return requests, nil
 }
 
-// claimOf returns the limits that the restart of another workload counts against. A workload that cannot be read, or that can share no
+// slotSpecOf returns the limits that the restart of another workload counts against. A workload that cannot be read, or that can share no
 // other limit, counts against the cluster's limit alone.
-func claimOf(ctx context.Context, g *facts.Gathering, key workload.Key) gate.ConcurrencyClaim {
+func slotSpecOf(ctx context.Context, g *facts.Gathering, key workload.Key) gate.SlotSpec {
 	spansNamespaces := slices.ContainsFunc(g.Facts.Policy.Policies, func(p policy.Policy) bool { return p.Cluster && p.MaxConcurrent > 0 })
 	if spansNamespaces || key.Namespace == g.Workload.Key.Namespace {
 		if w, _ := g.Resolver.Workloads.GetLive(ctx, key); w != nil {
-			if claim, err := g.Resolver.ConcurrencyClaimOf(ctx, w); err == nil {
-				return claim
+			if spec, err := g.Resolver.SlotSpecOf(ctx, w); err == nil {
+				return spec
 			}
 		}
 	}
-	return gate.ConcurrencyClaim{Namespace: key.Namespace}
+	return gate.SlotSpec{Namespace: key.Namespace}
 }
