@@ -1,5 +1,8 @@
 // Package restarts reconciles the KickRequest of each workload. A reconcile gathers facts, asks the core for a decision, stores the status
 // and restarts the workload at most once. The queue never runs two reconciles of one workload at the same time.
+//
+// A running restart holds a slot under each concurrency limit. limiter.go hands out the slots, and keepOrReleaseSlot in slots.go releases
+// the slot when the restart has ended.
 package restarts
 
 import (
@@ -151,7 +154,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 		return ctrl.Result{}, err
 	}
 	if kickRequest == nil {
-		heldUntil := r.updateSlot(request.Step{})
+		heldUntil := r.keepOrReleaseSlot(request.Step{})
 		recheckAt, err := r.requestIfStale(ctx)
 		return r.requeueAt(timeutil.Earliest(recheckAt, heldUntil)), err
 	}
@@ -205,7 +208,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 	}
 	if step.Stamp == "" && r.storedSlotState(&kickRequest.Status).Held() && r.slotStateAfter(step).Held() {
 		// The restart counts against its current limits, even if the write below fails.
-		r.updateSlot(step)
+		r.keepOrReleaseSlot(step)
 	}
 	saved, err := r.store(ctx, kickRequest, step, now)
 	if err != nil {
@@ -221,7 +224,7 @@ func (r *reconciliation) advance(ctx context.Context, kickRequest *v1alpha1.Kick
 		return ctrl.Result{}, r.workloads.CancelRestart(ctx, r.gathering.Workload)
 	}
 	// The slot is released only after the end of the restart is stored, so the requests never show more restarts than the limit allows.
-	heldUntil := r.updateSlot(step)
+	heldUntil := r.keepOrReleaseSlot(step)
 	r.prioritizeDependencies(step)
 	if len(step.AwaitedCanaries) > 0 {
 		r.canaryWaiters.set(key, step.AwaitedCanaries)
@@ -267,7 +270,7 @@ func (r *reconciliation) prioritizeDependencies(step request.Step) {
 // fail ends a reconcile with an error. An error such as a missing permission can persist, and must not block other workloads.
 func (r *reconciliation) fail(kickRequest *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
 	if !queue.IsWriteConflict(err) && !r.storedSlotState(&kickRequest.Status).Held() {
-		r.updateSlot(request.Step{})
+		r.keepOrReleaseSlot(request.Step{})
 	}
 	return ctrl.Result{}, err
 }
@@ -290,9 +293,9 @@ func (r *reconciliation) decide(ctx context.Context, kickRequest *v1alpha1.KickR
 	g.TrialNamespaces = r.Ledger.TrialNamespaces
 	g.CheckConcurrency = func(context.Context) (string, error) {
 		if g.Facts.Rollout.Complete || !r.storedSlotState(&kickRequest.Status).PassesOn {
-			return r.limiter.acquireAnew(g.Workload.Key, step.SlotSpec), nil
+			return r.limiter.acquireOrRecheck(g.Workload.Key, step.SlotSpec), nil
 		}
-		return r.limiter.acquire(g.Workload.Key, step.SlotSpec), nil
+		return r.limiter.acquireOrReuse(g.Workload.Key, step.SlotSpec), nil
 	}
 	for err == nil {
 		now = r.Clock.Now()

@@ -11,7 +11,7 @@ func (c *Controller) TakeOverNamespace(ctx context.Context, namespace string) er
 	running, err := c.takeOver(ctx)
 	for key, spec := range running {
 		if key.Namespace == namespace {
-			c.limiter.hold(key, spec)
+			c.limiter.countRunning(key, spec)
 		}
 	}
 	return err

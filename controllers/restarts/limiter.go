@@ -13,6 +13,13 @@ import (
 
 // concurrencyLimiter hands out slots, which count against the concurrency limits of the cluster, the policies and the
 // PodDisruptionBudgets. When it gives a slot to a waiting workload, it enqueues that workload.
+//
+//	acquireOrReuse, acquireOrRecheck   ask for a slot just before a restart
+//	reserveBeforeReconcile             asks for a slot early, for a workload that has lost Pods
+//	load, countRunning                 give a slot to a restart that already runs, even beyond the limits
+//	keepOrRelease, release             release a slot, and hand it to the next waiting workload
+//
+// The caller of a method whose name ends in Locked holds mu.
 type concurrencyLimiter struct {
 	enqueueWorkloads func(...workload.Key)
 
@@ -48,96 +55,98 @@ func (l *concurrencyLimiter) load(ctx context.Context, listRunning func(context.
 		return err
 	}
 	for key, spec := range running {
-		l.resume(key, spec)
+		l.countRunningLocked(key, spec)
 	}
 	l.loaded = true
-	l.dispatch(workload.Key{})
+	l.dispatchLocked(workload.Key{})
 	return nil
 }
 
-// resume counts a running restart. It replaces a reservation, which knows of no budget. The caller holds the lock.
-func (l *concurrencyLimiter) resume(key workload.Key, spec gate.SlotSpec) {
+// countRunningLocked counts a running restart. It replaces a reservation, which knows of no budget.
+func (l *concurrencyLimiter) countRunningLocked(key workload.Key, spec gate.SlotSpec) {
 	l.waiting.remove(key)
 	before := l.slots[key]
-	l.setSlot(key, grantedSlot{spec: spec, started: true, patchedAt: before.patchedAt})
+	l.setSlotLocked(key, grantedSlot{spec: spec, started: true, patchedAt: before.patchedAt})
 	if spec.Stalled && !before.spec.Stalled { // Their messages have to say so.
 		l.enqueueWorkloads(l.waiting.with(l.usage.BlockedByStalled)...)
 	}
 }
 
-// acquire returns the empty string if a workload has a slot. Otherwise it says which limit is reached, and the workload waits.
-func (l *concurrencyLimiter) acquire(key workload.Key, spec gate.SlotSpec) string {
+// acquireOrReuse returns the empty string if the workload may restart. Otherwise it says which limit is reached, and the workload waits.
+// A restart that replaces a running restart reuses its slot without a check, unless the slot spec has changed.
+func (l *concurrencyLimiter) acquireOrReuse(key workload.Key, spec gate.SlotSpec) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if held := l.slots[key]; held.started && !held.spec.Equal(spec) {
-		return l.renew(key, held, spec)
+		return l.recheckLocked(key, held, spec)
 	}
-	return l.grant(key, spec)
+	return l.grantOrWaitLocked(key, spec)
 }
 
-// acquireAnew is acquire for a workload that may not be in a rollout of KICK's. A slot that it holds does not entitle it to the next
-// restart, because it may have got that slot beyond the limit: its failed rollout has recovered, or a new leader has taken a deploy for a
-// restart.
-func (l *concurrencyLimiter) acquireAnew(key workload.Key, spec gate.SlotSpec) string {
+// acquireOrRecheck is like acquireOrReuse, but always checks the limits again for a workload that has started a restart with its slot. It
+// is for a workload that may not be in a rollout of KICK's, and may have got that slot beyond the limit: its failed rollout has recovered,
+// or a new leader has taken a deploy for a restart.
+func (l *concurrencyLimiter) acquireOrRecheck(key workload.Key, spec gate.SlotSpec) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if held := l.slots[key]; held.started {
-		return l.renew(key, held, spec)
+		return l.recheckLocked(key, held, spec)
 	}
-	return l.grant(key, spec)
+	return l.grantOrWaitLocked(key, spec)
 }
 
-// grant asks for a slot, and returns the limit that is reached if the workload gets none. The caller holds the lock.
-func (l *concurrencyLimiter) grant(key workload.Key, spec gate.SlotSpec) string {
-	l.revokeIfOverLimit(key)
-	l.request(key, spec)
+// grantOrWaitLocked asks for a slot, and returns the limit that is reached if the workload gets none.
+func (l *concurrencyLimiter) grantOrWaitLocked(key workload.Key, spec gate.SlotSpec) string {
+	l.revokeIfOverLimitLocked(key)
+	l.joinWaitingListLocked(key, spec)
 	if _, granted := l.slots[key]; !granted {
 		return l.usage.LimitMessage(spec, false)
 	}
 	return ""
 }
 
-// revokeIfOverLimit takes back an unused slot for which the limits have no room any more, and puts the workload at the front of the
-// waiting list. A running restart can join a pool after the slot was handed out, for example under a new policy. The caller holds the lock.
-func (l *concurrencyLimiter) revokeIfOverLimit(key workload.Key) {
+// revokeIfOverLimitLocked takes back an unused slot for which the limits have no room any more, and puts the workload at the front of the
+// waiting list. A running restart can join a pool after the slot was handed out, for example under a new policy.
+func (l *concurrencyLimiter) revokeIfOverLimitLocked(key workload.Key) {
 	held, granted := l.slots[key]
 	if !granted || held.started {
 		return
 	}
-	l.removeSlot(key)
+	l.removeSlotLocked(key)
 	if l.usage.Allows(held.spec) {
-		l.setSlot(key, held)
+		l.setSlotLocked(key, held)
 		return
 	}
 	l.waiting.add(key, held.spec, true)
-	l.dispatch(key)
+	l.dispatchLocked(key)
 }
 
-// renew checks the limits for the next restart of a workload that holds a slot. The workload keeps its slot in any case, or a waiting
-// workload could start beside its running rollout. The caller holds the lock.
-func (l *concurrencyLimiter) renew(key workload.Key, held grantedSlot, spec gate.SlotSpec) string {
+// recheckLocked checks the limits for the next restart of a workload that holds a slot. The workload keeps its slot in any case, or a
+// waiting workload could start beside its running rollout.
+func (l *concurrencyLimiter) recheckLocked(key workload.Key, held grantedSlot, spec gate.SlotSpec) string {
 	l.usage.Remove(key.ID())
 	spec.KeepsSlot = true
 	limitReached := l.usage.LimitMessage(spec, false)
 	if limitReached == "" {
 		held.spec = spec
 	}
-	l.setSlot(key, held)
+	l.setSlotLocked(key, held)
 	return limitReached
 }
 
-// reserve asks for a slot before the reconcile of a workload, which confirms or ends the reservation.
-func (l *concurrencyLimiter) reserve(key workload.Key, spec gate.SlotSpec) {
+// reserveBeforeReconcile asks for a slot before the reconcile of a workload, which confirms or ends the reservation.
+func (l *concurrencyLimiter) reserveBeforeReconcile(key workload.Key, spec gate.SlotSpec) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, granted := l.slots[key]
 	if _, waits := l.waiting.slotSpecOf(key); !granted && !waits {
-		l.request(key, spec)
+		l.joinWaitingListLocked(key, spec)
 	}
 }
 
-// request asks for a slot. A workload whose limits have changed gives up its slot, and goes to the front. The caller holds the lock.
-func (l *concurrencyLimiter) request(key workload.Key, spec gate.SlotSpec) {
+// joinWaitingListLocked puts a workload on the waiting list, and hands out the free slots. It does nothing if the workload already waits
+// or holds a slot with the same spec. A workload whose spec has changed gives up its slot, and goes to the front.
+func (l *concurrencyLimiter) joinWaitingListLocked(key workload.Key, spec gate.SlotSpec) {
 	held, granted := l.slots[key]
 	before, waits := l.waiting.slotSpecOf(key)
 	if granted {
@@ -147,47 +156,48 @@ func (l *concurrencyLimiter) request(key workload.Key, spec gate.SlotSpec) {
 	if known && before.Equal(spec) {
 		return
 	}
-	l.removeSlot(key)
+	l.removeSlotLocked(key)
 	l.waiting.add(key, spec, known)
-	l.dispatch(key)
+	l.dispatchLocked(key)
 }
 
-// update applies a stored status. A workload keeps its slot while it restarts, and its position while it waits for a slot. An urgent
-// restart asks for a slot during its quiet period, because that period ends for all consumers of a source at the same time.
-func (l *concurrencyLimiter) update(key workload.Key, spec gate.SlotSpec, status *v1alpha1.KickRequestStatus) {
+// keepOrRelease applies a stored status. A workload keeps its slot while it restarts, and its position while it waits for a slot. An urgent
+// restart asks for a slot during its quiet period, because that period ends for all consumers of a source at the same time. Any other
+// status releases the slot.
+func (l *concurrencyLimiter) keepOrRelease(key workload.Key, spec gate.SlotSpec, status *v1alpha1.KickRequestStatus) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	held, granted := l.slots[key]
 	switch stage := requeststatus.StageOf(status); {
 	case requeststatus.Restarting(status):
 		spec.Stalled = requeststatus.IsStalled(status)
-		l.resume(key, spec)
+		l.countRunningLocked(key, spec)
 	case stage == requeststatus.InQuietPeriod && spec.Urgent:
-		l.request(key, spec)
+		l.joinWaitingListLocked(key, spec)
 	case stage == requeststatus.Queued && held.started: // Its rollout has ended, and its next restart has to wait.
-		l.removeSlot(key)
+		l.removeSlotLocked(key)
 		l.waiting.add(key, spec, true)
 	case stage == requeststatus.Queued:
 	default:
 		l.waiting.remove(key)
-		l.removeSlot(key)
+		l.removeSlotLocked(key)
 	}
 	if granted {
-		l.dispatch(workload.Key{})
+		l.dispatchLocked(workload.Key{})
 	}
 }
 
-// release frees a workload's slot and removes the workload from the waiting list.
+// release releases the slot of a workload whatever its status, and removes the workload from the waiting list.
 func (l *concurrencyLimiter) release(key workload.Key) {
-	l.update(key, gate.SlotSpec{}, &v1alpha1.KickRequestStatus{})
+	l.keepOrRelease(key, gate.SlotSpec{}, &v1alpha1.KickRequestStatus{})
 }
 
-// hold counts a restart that no request shows.
-func (l *concurrencyLimiter) hold(key workload.Key, spec gate.SlotSpec) {
+// countRunning gives a slot to a running restart that no request shows, or that load could not see. It checks no limit.
+func (l *concurrencyLimiter) countRunning(key workload.Key, spec gate.SlotSpec) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.resume(key, spec)
-	l.dispatch(workload.Key{})
+	l.countRunningLocked(key, spec)
+	l.dispatchLocked(workload.Key{})
 }
 
 // notePatch notes that the stamp of a restart was written, or may have been.
@@ -208,8 +218,8 @@ func (l *concurrencyLimiter) slotOf(key workload.Key) grantedSlot {
 	return l.slots[key]
 }
 
-// dispatch hands out the free slots. It does not enqueue the workload that is asking. The caller holds the lock.
-func (l *concurrencyLimiter) dispatch(asking workload.Key) {
+// dispatchLocked hands out the free slots. It does not enqueue the workload that is asking.
+func (l *concurrencyLimiter) dispatchLocked(asking workload.Key) {
 	if !l.loaded {
 		return
 	}
@@ -218,19 +228,19 @@ func (l *concurrencyLimiter) dispatch(asking workload.Key) {
 		if !found {
 			break
 		}
-		l.setSlot(key, grantedSlot{spec: spec})
+		l.setSlotLocked(key, grantedSlot{spec: spec})
 		if key != asking {
 			l.enqueueWorkloads(key)
 		}
 	}
 }
 
-func (l *concurrencyLimiter) setSlot(key workload.Key, held grantedSlot) {
+func (l *concurrencyLimiter) setSlotLocked(key workload.Key, held grantedSlot) {
 	l.slots[key] = held
 	l.usage.Set(key.ID(), held.spec)
 }
 
-func (l *concurrencyLimiter) removeSlot(key workload.Key) {
+func (l *concurrencyLimiter) removeSlotLocked(key workload.Key) {
 	delete(l.slots, key)
 	l.usage.Remove(key.ID())
 }

@@ -43,9 +43,9 @@ func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 	done := statusWith(v1alpha1.PhaseSucceeded, "")
 	var order []workload.Key
 	take := func(key workload.Key) {
-		if limiter.acquire(key, gate.SlotSpec{Namespace: key.Namespace}) == "" {
+		if limiter.acquireOrReuse(key, gate.SlotSpec{Namespace: key.Namespace}) == "" {
 			order = append(order, key)
-			limiter.update(key, gate.SlotSpec{Namespace: key.Namespace}, rolling)
+			limiter.keepOrRelease(key, gate.SlotSpec{Namespace: key.Namespace}, rolling)
 		}
 	}
 	// A namespace asks for ten restarts before another asks for two.
@@ -57,7 +57,7 @@ func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 	}
 	for i := 0; i < len(order); i++ {
 		enqueued = nil
-		limiter.update(order[i], specWithLimit(0), done)
+		limiter.keepOrRelease(order[i], specWithLimit(0), done)
 		for _, key := range slices.Clone(enqueued) {
 			take(key)
 		}
@@ -84,7 +84,7 @@ func TestSlotsAreLimitedByPolicyAndCluster(t *testing.T) {
 			limiter := loadedLimiter(tc.cluster, func(...workload.Key) {})
 			granted := 0
 			for n := range 5 {
-				if full := limiter.acquire(deploymentKey("shop", n), specWithLimit(tc.policy)); full == "" {
+				if full := limiter.acquireOrReuse(deploymentKey("shop", n), specWithLimit(tc.policy)); full == "" {
 					granted++
 				}
 			}
@@ -112,9 +112,9 @@ func TestAWorkloadKeepsItsSlotWhileItRestarts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			limiter := loadedLimiter(1, func(...workload.Key) {})
-			limiter.acquire(active, specWithLimit(0))
-			limiter.update(active, specWithLimit(0), tc.status)
-			if free := limiter.acquire(other, specWithLimit(0)) == ""; free != tc.free {
+			limiter.acquireOrReuse(active, specWithLimit(0))
+			limiter.keepOrRelease(active, specWithLimit(0), tc.status)
+			if free := limiter.acquireOrReuse(other, specWithLimit(0)) == ""; free != tc.free {
 				t.Errorf("free: %v, want %v", free, tc.free)
 			}
 		})
@@ -126,17 +126,17 @@ func TestARemovedWaiterFreesItsSlot(t *testing.T) {
 	var enqueued []workload.Key
 	limiter := loadedLimiter(1, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
 	for n := range 3 {
-		limiter.acquire(deploymentKey("shop", n), specWithLimit(0))
+		limiter.acquireOrReuse(deploymentKey("shop", n), specWithLimit(0))
 	}
 	limiter.release(deploymentKey("shop", 0))
 	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 1)}, enqueued); diff != "" {
 		t.Fatalf("enqueued (-want +got):\n%s", diff)
 	}
-	if full := limiter.acquire(deploymentKey("shop", 2), specWithLimit(0)); full == "" {
+	if full := limiter.acquireOrReuse(deploymentKey("shop", 2), specWithLimit(0)); full == "" {
 		t.Error("the slot is given to a later waiter")
 	}
 	enqueued = nil
-	limiter.update(deploymentKey("shop", 1), specWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule))
+	limiter.keepOrRelease(deploymentKey("shop", 1), specWithLimit(0), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule))
 	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, enqueued); diff != "" {
 		t.Errorf("enqueued (-want +got):\n%s", diff)
 	}
@@ -148,12 +148,12 @@ func TestAWaiterThatLeavesAPolicyFreesItsSlot(t *testing.T) {
 	var enqueued []workload.Key
 	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
 	for n := range 3 {
-		limiter.acquire(deploymentKey("shop", n), specWithLimit(1))
+		limiter.acquireOrReuse(deploymentKey("shop", n), specWithLimit(1))
 	}
 	other := gate.SlotSpec{Namespace: "shop"}
-	limiter.update(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut))
+	limiter.keepOrRelease(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut))
 	enqueued = nil
-	if full := limiter.acquire(deploymentKey("shop", 1), other); full != "" {
+	if full := limiter.acquireOrReuse(deploymentKey("shop", 1), other); full != "" {
 		t.Fatal(full)
 	}
 	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, enqueued); diff != "" {
@@ -167,8 +167,8 @@ func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
 	failing := deploymentKey("shop", 1)
 	urgent := specWithLimit(1)
 	urgent.Urgent = true
-	limiter.update(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
-	if limiter.acquire(healthy, specWithLimit(1)) == "" || limiter.acquire(failing, urgent) != "" {
+	limiter.keepOrRelease(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
+	if limiter.acquireOrReuse(healthy, specWithLimit(1)) == "" || limiter.acquireOrReuse(failing, urgent) != "" {
 		t.Error("the slot went to the healthy workload")
 	}
 }
@@ -177,8 +177,8 @@ func TestTheLimitOfAClusterPolicySpansNamespaces(t *testing.T) {
 	for _, cluster := range []bool{false, true} {
 		limiter := loadedLimiter(0, func(...workload.Key) {})
 		effective := policy.Effective{Policies: []policy.Policy{{Name: "p", MaxConcurrent: 1, Cluster: cluster}}}
-		limiter.acquire(deploymentKey("shop", 0), gate.NewSlotSpec("shop", effective, nil, false))
-		if full := limiter.acquire(deploymentKey("bank", 0), gate.NewSlotSpec("bank", effective, nil, false)); (full != "") != cluster {
+		limiter.acquireOrReuse(deploymentKey("shop", 0), gate.NewSlotSpec("shop", effective, nil, false))
+		if full := limiter.acquireOrReuse(deploymentKey("bank", 0), gate.NewSlotSpec("bank", effective, nil, false)); (full != "") != cluster {
 			t.Errorf("cluster policy: %v, and the second namespace gets %q", cluster, full)
 		}
 	}
@@ -192,7 +192,7 @@ func TestTheCostOfASlotDoesNotDependOnTheNumberOfWaiters(t *testing.T) {
 		granted = deploymentKey("team0", 0)
 		for n := range waiters {
 			key := deploymentKey(fmt.Sprint("team", n%(waiters/10)), n)
-			limiter.acquire(key, gate.SlotSpec{Namespace: key.Namespace})
+			limiter.acquireOrReuse(key, gate.SlotSpec{Namespace: key.Namespace})
 		}
 		return testing.AllocsPerRun(50, func() { limiter.release(granted) })
 	}
@@ -206,10 +206,10 @@ func TestAReservationDoesNotReplaceTheSlotOfARestartInProgress(t *testing.T) {
 	limiter := loadedLimiter(0, func(...workload.Key) {})
 	limiter.loaded = false
 	restarting := deploymentKey("shop", 0)
-	limiter.reserve(restarting, gate.SlotSpec{Namespace: "shop", Urgent: true})
-	limiter.resume(restarting, specWithLimit(1))
+	limiter.reserveBeforeReconcile(restarting, gate.SlotSpec{Namespace: "shop", Urgent: true})
+	limiter.countRunningLocked(restarting, specWithLimit(1))
 	limiter.loaded = true
-	if limiter.acquire(deploymentKey("shop", 1), specWithLimit(1)) == "" {
+	if limiter.acquireOrReuse(deploymentKey("shop", 1), specWithLimit(1)) == "" {
 		t.Error("a second restart has got the only slot")
 	}
 }
@@ -225,19 +225,19 @@ func TestARunningRestartKeepsItsSlotWhileItAsksForTheNext(t *testing.T) {
 	urgentSpec.Urgent = true
 	var enqueued []workload.Key
 	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
-	limiter.update(running, specWithLimit(1), rolling)
-	limiter.acquire(urgent, urgentSpec)
+	limiter.keepOrRelease(running, specWithLimit(1), rolling)
+	limiter.acquireOrReuse(urgent, urgentSpec)
 
-	limiter.acquire(otherCanary, gate.SlotSpec{Namespace: "shop"}.WithCanaryLimits(roles))
-	if limiter.acquire(running, asCanary) == "" || len(enqueued) > 0 {
+	limiter.acquireOrReuse(otherCanary, gate.SlotSpec{Namespace: "shop"}.WithCanaryLimits(roles))
+	if limiter.acquireOrReuse(running, asCanary) == "" || len(enqueued) > 0 {
 		t.Errorf("beside another canary: the next restart may begin, or %v got a slot", enqueued)
 	}
 	limiter.release(otherCanary)
-	if reached := limiter.acquire(running, asCanary); reached != "" || len(enqueued) > 0 {
+	if reached := limiter.acquireOrReuse(running, asCanary); reached != "" || len(enqueued) > 0 {
 		t.Errorf("as the only canary: %q, and %v got a slot", reached, enqueued)
 	}
 
-	limiter.update(running, specWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
+	limiter.keepOrRelease(running, specWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
 	limiter.release(urgent)
 	if want := []workload.Key{urgent, running}; !slices.Equal(enqueued, want) {
 		t.Errorf("after the rollout, %v got a slot, want %v", enqueued, want)
@@ -250,16 +250,16 @@ func TestARolloutThatRecoversBeyondTheLimitWaitsWithItsNextRestart(t *testing.T)
 	rolling := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut)
 	var enqueued []workload.Key
 	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
-	limiter.update(running, specWithLimit(1), rolling)
-	limiter.update(recovered, specWithLimit(1), rolling)
+	limiter.keepOrRelease(running, specWithLimit(1), rolling)
+	limiter.keepOrRelease(recovered, specWithLimit(1), rolling)
 
-	if reached := limiter.acquire(running, specWithLimit(1)); reached != "" {
+	if reached := limiter.acquireOrReuse(running, specWithLimit(1)); reached != "" {
 		t.Errorf("a fix for the running rollout waits: %s", reached)
 	}
-	if limiter.acquireAnew(recovered, specWithLimit(1)) == "" {
+	if limiter.acquireOrRecheck(recovered, specWithLimit(1)) == "" {
 		t.Error("the next restart begins beside the running rollout")
 	}
-	limiter.update(recovered, specWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
+	limiter.keepOrRelease(recovered, specWithLimit(1), statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
 	limiter.release(running)
 	if want := []workload.Key{recovered}; !slices.Equal(enqueued, want) {
 		t.Errorf("%v got a slot, want %v", enqueued, want)
@@ -275,14 +275,14 @@ func TestASlotIsCheckedAgainBeforeTheRestartBegins(t *testing.T) {
 	urgent.Urgent = true
 	var enqueued []workload.Key
 	limiter := loadedLimiter(0, func(keys ...workload.Key) { enqueued = append(enqueued, keys...) })
-	limiter.update(running, gate.SlotSpec{Namespace: "shop"}, rolling)
-	limiter.update(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
-	limiter.update(running, specWithLimit(1), rolling)
+	limiter.keepOrRelease(running, gate.SlotSpec{Namespace: "shop"}, rolling)
+	limiter.keepOrRelease(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
+	limiter.keepOrRelease(running, specWithLimit(1), rolling)
 
-	if reached := limiter.acquire(next, urgent); !strings.HasSuffix(reached, "held by deployment/0") {
+	if reached := limiter.acquireOrReuse(next, urgent); !strings.HasSuffix(reached, "held by deployment/0") {
 		t.Errorf("beside the running restart, the next one is told %q", reached)
 	}
-	limiter.update(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
+	limiter.keepOrRelease(next, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit))
 	limiter.release(running)
 	if want := []workload.Key{next}; !slices.Equal(enqueued, want) {
 		t.Errorf("after the running restart, %v got a slot, want %v", enqueued, want)

@@ -18,10 +18,10 @@ import (
 // reason. For example, with a limit of 1, api waits while KICK restarts web:
 //
 //	What happens                                  Reason       Because
-//	The decision is stored, and web is patched.   Recorded     the request shows a restart (updateSlot)
+//	The decision is stored, and web is patched.   Recorded     the request shows a restart (keepOrReleaseSlot)
 //	A user deletes the request of web.            Unrecorded   the rollout goes on, and the limiter knows that it began it (readSlotFacts)
 //	The leader changes.                           Unrecorded   the template has a stamp in KICK's form (listRunning)
-//	The rollout completes.                        None         so updateSlot releases the slot, and api restarts
+//	The rollout completes.                        None         so keepOrReleaseSlot releases the slot, and api restarts
 //
 // An Unrecorded slot is also released at rolloutDeadline. If the retry of a denied patch succeeds and the next write of the status fails,
 // the request still shows the denial. storedSlotState then answers Patched. slotStateAfter never does, because its step has seen the
@@ -76,7 +76,7 @@ func (r *reconciliation) readSlotFacts(ctx context.Context, status *v1alpha1.Kic
 	if err == nil {
 		spec.Stalled = requeststatus.IsStalled(status)
 		spec.Unrecorded = true
-		r.limiter.hold(target.Key, spec)
+		r.limiter.countRunning(target.Key, spec)
 	}
 	return err
 }
@@ -101,11 +101,12 @@ func (r *reconciliation) currentSlotFacts() slot.Facts {
 	return known
 }
 
-// updateSlot tells the limiter the status of a step. It returns when the slot expires, zero for never.
-func (r *reconciliation) updateSlot(step request.Step) time.Time {
+// keepOrReleaseSlot tells the limiter the status of a step. This is where a restart that has ended releases its slot. It returns when the
+// slot of an Unrecorded rollout expires, zero for any other.
+func (r *reconciliation) keepOrReleaseSlot(step request.Step) time.Time {
 	state := r.slotStateAfter(step)
 	if state.Reason != slot.Unrecorded {
-		r.limiter.update(r.gathering.Workload.Key, step.SlotSpec, &step.Status)
+		r.limiter.keepOrRelease(r.gathering.Workload.Key, step.SlotSpec, &step.Status)
 	}
 	return state.Until
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 )
 
-// waitingList holds the workloads that only a concurrency limit blocks. Workloads with equal slot specs wait in one line, so that the cost of
-// choosing the next workload does not depend on how many wait. The zero value is empty.
+// waitingList holds the workloads that only a concurrency limit blocks. Workloads with equal slot specs wait in one line, so that the cost
+// of choosing the next workload does not depend on how many wait. The zero value is empty.
 type waitingList struct {
 	waiters map[workload.Key]*list.Element
 	// lines holds the lines of each namespace.

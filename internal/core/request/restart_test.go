@@ -105,7 +105,7 @@ func TestAnOverrideKeepsTheCanariesThatItDoesNotBypass(t *testing.T) {
 func TestAnUrgentRestartReservesNoSlotThroughALongWait(t *testing.T) {
 	r := restartOf(decisionWith(func(d *decision) { d.Urgent = true }))
 	if !r.slotSpec(decidedAt.Add(time.Second)).Urgent || r.slotSpec(decidedAt.Add(time.Hour)).Urgent {
-		t.Error("the spec does not depend on the end of the wait")
+		t.Error("the slot spec does not depend on the end of the wait")
 	}
 }
 
