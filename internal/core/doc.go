@@ -36,7 +36,7 @@
 //	assess             Which situation is the workload in? It checks the Pods once, for the manager and the plugin alike.
 //	request            Which step follows from the situation?
 //	trial              What has a canary shown with a change?
-//	review             What does KICK tell the user about the Pods?
+//	podreport          What does KICK tell the user about the Pods?
 //	history            What is recorded of past restarts, and how long does an ended request stay?
 //	notify             Which notification is due?
 //

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -190,7 +190,7 @@ func TestADeploymentWithoutPodsIsUnverifiedIfArgoRolloutsAreForbidden(t *testing
 	f.facts.TemplateUser.Forbidden = true
 	for replicas, unverified := range map[int32]bool{0: true, 2: false} {
 		f.facts.Rollout.Replicas = replicas
-		reviewed := review.Of(nil, &f.facts, f.now)
+		reviewed := podreport.Of(nil, &f.facts, f.now)
 		if reviewed.Unverified.Any() != unverified || strings.Contains(reviewed.Message(), "rollouts.argoproj.io") != unverified {
 			t.Errorf("%d replicas: got %q", replicas, reviewed.Message())
 		}

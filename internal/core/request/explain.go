@@ -7,12 +7,12 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 )
 
 // Explanation is a decision with its reasons.
 type Explanation struct {
-	review.Review
+	podreport.Review
 	// Step is what Next decides on the same facts.
 	Step Step
 	// Gate holds the result of each check, and GateInput the input of the checks.
@@ -25,7 +25,7 @@ type Explanation struct {
 func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Settings, now time.Time) Explanation {
 	a := assess.Of(status, &facts, now)
 	d := decision{&a, cmp.Or(status, &v1alpha1.KickRequestStatus{}), &facts, settings, now}
-	explanation := Explanation{Review: review.From(a, status, &facts, now), Step: d.step()}
+	explanation := Explanation{Review: podreport.From(a, status, &facts, now), Step: d.step()}
 	d.Assessment = &explanation.Assessment
 	explanation.GateInput = restartOf(d).gateInput()
 	explanation.Gate = gate.RunChecks(explanation.GateInput)

@@ -17,9 +17,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
@@ -195,7 +195,7 @@ func (d decision) retain() Step {
 }
 
 // message says which changes the Pods have.
-func (d decision) message() string { return review.Message(d.Assessment, d.facts) }
+func (d decision) message() string { return podreport.Message(d.Assessment, d.facts) }
 
 func (d decision) endUnmanaged() Step {
 	return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload, so KICK will not restart it")
@@ -225,7 +225,7 @@ func (d decision) endUpToDate() Step {
 		reason = v1alpha1.ReasonSecretsNotFollowed
 	}
 	step := d.end(phase, reason, d.message())
-	step.ImmutableWarning = review.ImmutableWarning(d.Unverified)
+	step.ImmutableWarning = podreport.ImmutableWarning(d.Unverified)
 	checkedPods := len(d.RequiredChanges) > 0 && step.Status.Ready().Reason != v1alpha1.ReasonWithdrawn
 	step.Status.ImmutableSourceRecreated = checkedPods && len(d.Unverified.ImmutableRecreated) > 0
 	return step

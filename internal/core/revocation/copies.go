@@ -3,7 +3,7 @@ package revocation
 import (
 	"slices"
 
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
@@ -46,9 +46,9 @@ func (c *check) checkPods(source *Source, consumer Consumer, change Change) {
 			stale = append(stale, pod)
 		case pod.scheduledBefore(change.By):
 			notNewer = append(notNewer, pod)
-		case pod.State == review.UpToDate:
+		case pod.State == podreport.UpToDate:
 			c.proofs++
-		case pod.State == review.Assumed:
+		case pod.State == podreport.Assumed:
 			assumed = append(assumed, pod)
 		case !source.Record.Unread:
 			stale = append(stale, pod)
@@ -82,7 +82,7 @@ func (p *PodCounts) add(consumer Consumer, change Change, replaced bool) {
 		}
 		p.Checked++
 		hasUnchangedValue := !replaced && !pod.ScheduledAt.IsZero()
-		if pod.State != review.UpToDate || pod.scheduledBefore(change.By) || hasUnchangedValue {
+		if pod.State != podreport.UpToDate || pod.scheduledBefore(change.By) || hasUnchangedValue {
 			p.Affected++
 		}
 	}

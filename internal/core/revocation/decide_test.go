@@ -8,7 +8,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/credential"
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -25,21 +25,21 @@ func TestAWaitByValue(t *testing.T) {
 		"a newer Pod":              {[]edit{asIs}, Verified, nil},
 		"no Pod":                   {[]edit{unused}, Verified, nil},
 		"an unscheduled Pod":       {[]edit{func(l *look) { l.pod.ScheduledAt = time.Time{} }}, Verified, nil},
-		"an older Pod":             {[]edit{state(review.Old)}, Pending, []Kind{StalePods}},
+		"an older Pod":             {[]edit{state(podreport.Old)}, Pending, []Kind{StalePods}},
 		"another value":            {[]edit{compares(credential.Different)}, Pending, []Kind{OtherValue}},
 		"no such key yet":          {[]edit{noKey}, Pending, []Kind{KeyMissing}},
 		"a final newline":          {[]edit{compares(credential.FinalNewline)}, Mismatch, []Kind{FinalNewline}},
 		"another encoding":         {[]edit{compares(credential.Encoding)}, Mismatch, []Kind{OtherEncoding}},
 		"a misspelt source":        {[]edit{unlisted}, Mismatch, []Kind{SourceNotFound}},
 		"a source being recreated": {[]edit{beforeChange, missing}, Pending, []Kind{CopyMissing, SourceGone}},
-		"a rollback":               {[]edit{state(review.Old), beforeChange}, RolledBack, []Kind{LostValue, OtherValue}},
-		"a deletion":               {[]edit{state(review.Old), unlisted}, RolledBack, []Kind{LostValue, SourceGone}},
+		"a rollback":               {[]edit{state(podreport.Old), beforeChange}, RolledBack, []Kind{LostValue, OtherValue}},
+		"a deletion":               {[]edit{state(podreport.Old), unlisted}, RolledBack, []Kind{LostValue, SourceGone}},
 		"a running restart":        {[]edit{unfinished}, Pending, []Kind{RestartUnfinished}},
 		"an older template":        {[]edit{switching}, Pending, []Kind{OlderTemplate}},
-		"an immutable source":      {[]edit{all(cached, state(review.Assumed))}, CannotVerify, []Kind{PodsAssumed}},
+		"an immutable source":      {[]edit{all(cached, state(podreport.Assumed))}, CannotVerify, []Kind{PodsAssumed}},
 		"a missing permission":     {[]edit{forbidden}, CannotVerify, []Kind{NotReadable}},
 
-		"a Pod that no rule proves or objects to": {[]edit{all(unread, state(review.Unknown))}, CannotVerify, nil},
+		"a Pod that no rule proves or objects to": {[]edit{all(unread, state(podreport.Unknown))}, CannotVerify, nil},
 
 		"the second of the write":                {[]edit{scheduled(200)}, Pending, []Kind{PodsNotNewer}},
 		"the second of the write, with a record": {[]edit{all(scheduled(200), recorded)}, Verified, nil},
@@ -58,11 +58,11 @@ func TestAWaitByValue(t *testing.T) {
 }
 
 func TestAStrictWaitByTime(t *testing.T) {
-	waiting := all(recorded, state(review.Old))
+	waiting := all(recorded, state(podreport.Old))
 	checkRows(t, Goal{Source: db, Strict: true}, map[string]row{
 		"a change that KICK saw":  {[]edit{recorded}, Verified, nil},
 		"no change":               {[]edit{history(sourcerecord.NotReplaced)}, Pending, []Kind{NotChanged}},
-		"an unread write":         {[]edit{all(unread, state(review.Unknown))}, Pending, []Kind{Unread}},
+		"an unread write":         {[]edit{all(unread, state(podreport.Unknown))}, Pending, []Kind{Unread}},
 		"a rollback":              {[]edit{history(sourcerecord.RolledBack)}, RolledBack, []Kind{WentBack}},
 		"a retry's rollback":      {[]edit{history(sourcerecord.RevertedEarlier)}, RolledBack, []Kind{WentBackEarlier}},
 		"unread versions":         {[]edit{history(sourcerecord.VersionsUnread)}, CannotVerify, []Kind{WritesUnseen}},
@@ -84,11 +84,11 @@ func TestAWaitThatIsNotStrict(t *testing.T) {
 	lagging := func(l *look) { l.source.Rotation.State = sourcerecord.NotReplaced }
 	checkRows(t, Goal{Source: db}, map[string]row{
 		"no record":            {[]edit{asIs}, Assumed, []Kind{ChangeUnseen}},
-		"an assumed Pod":       {[]edit{all(recorded, state(review.Assumed))}, Assumed, []Kind{PodsAssumed}},
+		"an assumed Pod":       {[]edit{all(recorded, state(podreport.Assumed))}, Assumed, []Kind{PodsAssumed}},
 		"a typo":               {[]edit{all(recorded, misspelt)}, Assumed, []Kind{MisspeltDeclaration}},
 		"a running restart":    {[]edit{all(recorded, unfinished)}, Assumed, []Kind{RestartNotAwaited}},
 		"an older template":    {[]edit{all(recorded, switching)}, Verified, nil},
-		"no timestamp":         {[]edit{all(noTimestamp, state(review.Unknown))}, CannotVerify, []Kind{Undated, StalePods}},
+		"no timestamp":         {[]edit{all(noTimestamp, state(podreport.Unknown))}, CannotVerify, []Kind{Undated, StalePods}},
 		"no timestamp, no Pod": {[]edit{all(noTimestamp, unused)}, Assumed, []Kind{UndatedAndUnused}},
 
 		"the awaited write":                  {[]edit{lagging, version("30")}, Assumed, []Kind{ChangeUnseen}},
@@ -120,15 +120,15 @@ func TestASourceThatHadTheOldValueCountsEvenIfDeclaredUnrelated(t *testing.T) {
 			"a crashing new Pod":         {[]edit{beforeChange, unfinished}, Pending, []Kind{RestartUnfinished}},
 			"a good rotation":            {[]edit{beforeChange, asIs}, Verified, nil},
 			"a reader that looks new":    {[]edit{beforeChange, all(recorded, scheduled(50))}, Pending, []Kind{ReaderRuns}},
-			"a Pod that no search saw":   {[]edit{beforeChange, all(scheduled(150), state(review.Old))}, Pending, []Kind{StalePods}},
+			"a Pod that no search saw":   {[]edit{beforeChange, all(scheduled(150), state(podreport.Old))}, Pending, []Kind{StalePods}},
 			"a removed key":              {[]edit{beforeChange, noKey}, Pending, []Kind{PodsNotNewer}},
 			"a removed key on record":    {[]edit{beforeChange, all(noKey, recorded)}, Verified, nil},
 			"a removed key, a restart":   {[]edit{beforeChange, noKey, all(noKey, restarted)}, Verified, nil},
 			"the same, with a heartbeat": {[]edit{beforeChange, noKey, all(noKey, restarted, annotated)}, Verified, nil},
 			"the same, after a return":   {[]edit{beforeChange, noKey, beforeChange, all(noKey, restarted, annotated)}, Pending, []Kind{PodsNotNewer}},
 			"a deletion":                 {[]edit{beforeChange, missing}, Pending, []Kind{PodsNotNewer}},
-			"a deletion, a restart":      {[]edit{beforeChange, missing, all(missing, restarted, state(review.Assumed))}, Verified, nil},
-			"a Pod from a kubelet cache": {[]edit{beforeChange, missing, all(missing, restarted, state(review.Deleted))}, Pending, []Kind{StalePods}},
+			"a deletion, a restart":      {[]edit{beforeChange, missing, all(missing, restarted, state(podreport.Assumed))}, Verified, nil},
+			"a Pod from a kubelet cache": {[]edit{beforeChange, missing, all(missing, restarted, state(podreport.Deleted))}, Pending, []Kind{StalePods}},
 			"a heartbeat":                {[]edit{beforeChange, asIs, version("21"), version("22")}, Verified, nil},
 			"another file in the retry":  {[]edit{beforeChange, version("10")}, Mismatch, []Kind{OtherOldValue}},
 		})
@@ -136,12 +136,12 @@ func TestASourceThatHadTheOldValueCountsEvenIfDeclaredUnrelated(t *testing.T) {
 }
 
 func TestASourceInWhichTheOldValueWasNeverSeen(t *testing.T) {
-	empty := all(noTimestamp, state(review.Unknown))
+	empty := all(noTimestamp, state(podreport.Unknown))
 	restarted := all(seenAt(1010), scheduled(1001), empty)
 	checkRows(t, oldValueGone, map[string]row{
 		"a newer Pod":             {[]edit{byFlux}, Verified, nil},
-		"an older Pod":            {[]edit{state(review.PossiblyOld)}, Pending, []Kind{Doubt}},
-		"an unread write":         {[]edit{all(unread, state(review.Unknown))}, Pending, []Kind{Unread}},
+		"an older Pod":            {[]edit{state(podreport.PossiblyOld)}, Pending, []Kind{Doubt}},
+		"an unread write":         {[]edit{all(unread, state(podreport.Unknown))}, Pending, []Kind{Unread}},
 		"no timestamp":            {[]edit{empty}, Pending, []Kind{Doubt}},
 		"no timestamp, a restart": {[]edit{empty, restarted}, Verified, nil},
 		"a kubelet's cache":       {[]edit{empty, all(restarted, cached)}, Pending, []Kind{Doubt}},
@@ -149,13 +149,13 @@ func TestASourceInWhichTheOldValueWasNeverSeen(t *testing.T) {
 		"a misspelt declaration":  {[]edit{misspelt}, CannotVerify, []Kind{MisspeltDeclaration}},
 	})
 	goal := Goal{OldValue: true, Strict: true, Unrelated: Patterns{{db}}}
-	checkRows(t, goal, map[string]row{"unrelated": {[]edit{all(tooLarge, state(review.Old))}, Verified, nil}})
+	checkRows(t, goal, map[string]row{"unrelated": {[]edit{all(tooLarge, state(podreport.Old))}, Verified, nil}})
 	goal.Unrelated[0].glob.Name = "*"
 	checkRows(t, goal, map[string]row{"too large, under a wildcard": {[]edit{tooLarge}, CannotVerify, []Kind{NotUnpacked}}})
 	goal.Source = db
 	checkRows(t, goal, map[string]row{
-		"unrelated, but named":    {[]edit{all(recorded, state(review.Old))}, Pending, []Kind{StalePods}},
-		"a key that is not named": {[]edit{all(recorded, state(review.Old), func(l *look) { l.pod.Unaffected = true })}, Pending, []Kind{Doubt, StalePods}},
+		"unrelated, but named":    {[]edit{all(recorded, state(podreport.Old))}, Pending, []Kind{StalePods}},
+		"a key that is not named": {[]edit{all(recorded, state(podreport.Old), func(l *look) { l.pod.Unaffected = true })}, Pending, []Kind{Doubt, StalePods}},
 	})
 }
 
@@ -185,10 +185,10 @@ func TestWhatStopsARotationBeforeItBegins(t *testing.T) {
 	}{
 		"the value is found":         {[]edit{beforeChange}, nil},
 		"the value is nowhere":       {[]edit{asIs}, []Kind{NeverFound}},
-		"a retry after the change":   {[]edit{beforeChange, state(review.Old)}, nil},
-		"a lasting doubt":            {[]edit{found, state(review.Old)}, []Kind{Doubt}},
-		"a doubt that KICK will end": {[]edit{found, all(state(review.Old), func(l *look) { l.automatic = true })}, nil},
-		"a doubt about a reader":     {[]edit{found, all(scheduled(50), state(review.Old))}, nil},
+		"a retry after the change":   {[]edit{beforeChange, state(podreport.Old)}, nil},
+		"a lasting doubt":            {[]edit{found, state(podreport.Old)}, []Kind{Doubt}},
+		"a doubt that KICK will end": {[]edit{found, all(state(podreport.Old), func(l *look) { l.automatic = true })}, nil},
+		"a doubt about a reader":     {[]edit{found, all(scheduled(50), state(podreport.Old))}, nil},
 		"too large to unpack":        {[]edit{all(beforeChange, tooLarge)}, []Kind{NotUnpacked}},
 		"a missing permission":       {[]edit{forbidden}, []Kind{NotReadable}},
 	} {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/credential"
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -82,7 +82,7 @@ func written(second int) edit {
 // scheduled gives each time its own Pod.
 func scheduled(second int) edit {
 	return func(l *look) {
-		l.pod = Pod{UID: types.UID(at(second).String()), Version: "99", ScheduledAt: at(second), State: review.UpToDate}
+		l.pod = Pod{UID: types.UID(at(second).String()), Version: "99", ScheduledAt: at(second), State: podreport.UpToDate}
 	}
 }
 
@@ -90,8 +90,8 @@ func compares(result credential.Comparison) edit {
 	return func(l *look) { l.source.Values.Comparisons = map[string]credential.Comparison{"password": result} }
 }
 
-func version(v string) edit        { return func(l *look) { l.source.Version = v } }
-func state(s review.PodState) edit { return func(l *look) { l.pod.State = s } }
+func version(v string) edit           { return func(l *look) { l.source.Version = v } }
+func state(s podreport.PodState) edit { return func(l *look) { l.pod.State = s } }
 
 func history(s sourcerecord.RotationState) edit {
 	return all(recorded, func(l *look) { l.source.Rotation.State = s })

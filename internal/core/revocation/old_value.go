@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 )
 
 // checkOldValue requires that no place has the old value, and that no Pod can have read it. For the named source, the Pods in
@@ -40,7 +40,7 @@ func (c *check) checkOldValue(search Scan, ofCopies sets.Set[types.UID]) {
 			c.checkFormerPlace(source, &search)
 		case source.Key.Source == c.goal.Source:
 			c.checkOtherSource(source, &search, ofCopies)
-		case c.goal.Unrelated.Match(source.Key.Source), review.IsServiceAccountSource(source.Key.Source):
+		case c.goal.Unrelated.Match(source.Key.Source), podreport.IsServiceAccountSource(source.Key.Source):
 			for _, consumer := range source.Consumers {
 				c.proofs += len(consumer.Pods)
 			}
@@ -98,7 +98,7 @@ func (c *check) checkOtherSource(source *Source, search *Scan, checkedElsewhere 
 	for _, consumer := range source.Consumers {
 		var older []Pod
 		for _, pod := range consumer.Pods {
-			if pod.State == review.UpToDate || checkedElsewhere.Has(pod.UID) {
+			if pod.State == podreport.UpToDate || checkedElsewhere.Has(pod.UID) {
 				c.proofs++
 			} else if !c.Memory.isReader(pod.UID) { // A reader has to go in any case.
 				older = append(older, pod)
@@ -118,7 +118,7 @@ func (c *check) checkOtherSource(source *Source, search *Scan, checkedElsewhere 
 // timestamp. It returns the other Pods.
 func (c *check) proveByFirstRead(source *Source, pods []Pod, search *Scan) (unproven []Pod) {
 	for _, pod := range pods {
-		fromKubeletCache := source.MayBeCached || pod.State == review.Deleted
+		fromKubeletCache := source.MayBeCached || pod.State == podreport.Deleted
 		if fromKubeletCache || pod.scheduledBefore(c.Memory.firstSeen(source, search)) {
 			unproven = append(unproven, pod)
 		} else {

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/internal/core/credential"
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
@@ -125,7 +125,7 @@ type Pod struct {
 	ScheduledAt time.Time
 	Terminating bool
 	// State compares the Pod with the last change that KICK's record or the timestamps show.
-	State review.PodState
+	State podreport.PodState
 	// Unaffected is true if the Pod reads none of the rotated keys.
 	Unaffected bool
 }

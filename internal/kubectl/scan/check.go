@@ -14,9 +14,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
@@ -208,11 +208,11 @@ func (c *checker) checkWithoutPods() {
 }
 
 // review assesses a managed workload. It needs no revision: the Pods of a revision that proves a change are newer than the change too.
-func (c *checker) review(o *owner) review.Review {
+func (c *checker) review(o *owner) podreport.Review {
 	if !o.effective.Managed() || o.templateUser != "" {
-		return review.Review{}
+		return podreport.Review{}
 	}
-	return review.Of(o.status(), c.factsOf(o), c.now)
+	return podreport.Of(o.status(), c.factsOf(o), c.now)
 }
 
 func (c *checker) factsOf(o *owner) *assess.Facts {

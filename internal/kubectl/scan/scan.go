@@ -19,7 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/credential"
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
@@ -59,16 +59,16 @@ type Query struct {
 }
 
 // State says whether a Pod has the current value of a source.
-type State = review.PodState
+type State = podreport.PodState
 
 // The states.
 const (
-	Old         = review.Old
-	PossiblyOld = review.PossiblyOld
-	Deleted     = review.Deleted
-	Unknown     = review.Unknown
-	Assumed     = review.Assumed
-	UpToDate    = review.UpToDate
+	Old         = podreport.Old
+	PossiblyOld = podreport.PossiblyOld
+	Deleted     = podreport.Deleted
+	Unknown     = podreport.Unknown
+	Assumed     = podreport.Assumed
+	UpToDate    = podreport.UpToDate
 )
 
 // Report is the result of a scan. The plugin prints it as JSON, so it holds no label or annotation of any source.
@@ -154,7 +154,7 @@ type Pod struct {
 }
 
 // Result is a state with its reason.
-type Result = review.PodResult
+type Result = podreport.PodResult
 
 // parallelNamespaces is how many of the chosen namespaces are read at the same time.
 const parallelNamespaces = 8
@@ -266,7 +266,7 @@ func (s *Source) rank() int {
 	switch {
 	case s.Kind == v1alpha1.Secret:
 		return 0
-	case !review.IsServiceAccountSource(sourceref.Source{Kind: s.Kind, Name: s.Name}):
+	case !podreport.IsServiceAccountSource(sourceref.Source{Kind: s.Kind, Name: s.Name}):
 		return 1
 	default:
 		return 2

@@ -9,8 +9,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/timeutil"
@@ -23,7 +23,7 @@ type sourceHistory struct {
 	metadata *metav1.PartialObjectMetadata
 	// record is nil if the ledger has none.
 	record *sourcerecord.Record
-	last   review.LastChange
+	last   podreport.LastChange
 	// immutableRecreated is true if the source is known to have replaced an immutable one.
 	immutableRecreated bool
 	// written is the last write by an owner of content.
@@ -54,7 +54,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	h.existed = h.record != nil || byRequest
 	forbidden := i.sources[key.Kind] == nil
 	h.Missing = h.metadata == nil && !forbidden
-	known := review.SourceFacts{
+	known := podreport.SourceFacts{
 		Kind: key.Kind, Forbidden: forbidden, Missing: h.Missing, Record: h.record, Followed: followed, ByValue: h.byValue,
 		Asked: asked, Answer: sourcerecord.SourceVersion{ResourceVersion: answer.ReadVersion, LastWrite: answer.ReadAt},
 		OnlyFromWebhook: i.fromWebhookOnly, ReportedChange: timeutil.Latest(requested, answer.LastChange), Awaited: i.query.Awaited[key],

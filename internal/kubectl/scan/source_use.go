@@ -7,8 +7,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -20,7 +20,7 @@ type sourceUse struct {
 	// changeResult is the result of the check. It is nil if KICK does not check the source.
 	changeResult *freshness.ChangeResult
 	// review is nil unless KICK restarts the owner for this source. trusted is true if adoption: Trust covers the last change.
-	review  *review.Review
+	review  *podreport.Review
 	trusted bool
 	// named is true if the query names the source. The result then includes uncertainties that would be noise in a scan of all sources.
 	named bool
@@ -48,10 +48,10 @@ func (u *sourceUse) consumer() Consumer {
 }
 
 // podCheck describes a Pod to the core, which has the rules.
-func (u *sourceUse) podCheck(pod *freshness.Pod, stale bool) review.PodCheck {
+func (u *sourceUse) podCheck(pod *freshness.Pod, stale bool) podreport.PodCheck {
 	h := u.history
-	check := review.PodCheck{
-		Use: review.PodUse{
+	check := podreport.PodCheck{
+		Use: podreport.PodUse{
 			Pod: pod, StaticRefs: u.owner.staticRefs[pod.Name], Stale: stale, Trusted: u.trusted,
 			Strict: u.named || h.byValue, Missing: h.Missing, Recorded: h.existed, ImmutableRecreated: h.immutableRecreated,
 			UnknownReason: h.last.UnknownReason, AssumedReason: h.last.AssumedReason,

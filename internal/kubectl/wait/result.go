@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -49,7 +49,7 @@ func (r checkResult) progress() string {
 // state describes an unfinished wait in full, for a timeout.
 func (r checkResult) state() string { return withCrashes(r.line, r.crashes) }
 
-func deliveredResult(input explain.Input, reviewed review.Review, readStates []facts.SourceReadState) checkResult {
+func deliveredResult(input explain.Input, reviewed podreport.Review, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{
 		done: true, unverified: reviewed.Unverified.Any(), belowPartition: reviewed.Unverified.Partition, assumed: reviewed.Assumed,
 		excluded: input.ExcludedSources(), notInTemplate: reviewed.PodOnlySources,
@@ -62,7 +62,7 @@ func deliveredResult(input explain.Input, reviewed review.Review, readStates []f
 		otherKeysChanged := readState.LastChange.After(readState.ChangedAt)
 		if !result.unverified && otherKeysChanged && reviewed.StaleForOtherKeys(readState.Source, readState.LastChange) {
 			result.unverified = true
-			result.line = textutil.JoinParts(review.OtherKeysMessage,
+			result.line = textutil.JoinParts(podreport.OtherKeysMessage,
 				advice.Wait.On(advice.In(input.Namespace, readState.Source.DisplayName()), "to check it").String())
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -24,7 +24,7 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 	if w.since.IsZero() {
 		return result
 	}
-	checked := review.CheckChangedSince(w.requiredChanges.Changes, gathered, w.since, w.startedAt)
+	checked := podreport.CheckChangedSince(w.requiredChanges.Changes, gathered, w.since, w.startedAt)
 	result.changed = checked.Changed
 	if len(checked.Sources) > 0 {
 		result.messages = []string{fmt.Sprintf("changed since %s: %s", text.UTC(w.since), formatSources(checked.Sources))}

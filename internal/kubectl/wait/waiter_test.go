@@ -19,8 +19,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/review"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -56,7 +56,7 @@ func runWait(t *testing.T, objects ...client.Object) (string, error) {
 
 func TestWaitingSaysOnceWhatItWaitsFor(t *testing.T) {
 	out, err := runWait(t, plugintest.ManagerDeployment("--watch-namespaces=bank,shop"))
-	if err == nil || out != "waiting for KICK to read secret/a"+review.UnreadHint+"\n" {
+	if err == nil || out != "waiting for KICK to read secret/a"+podreport.UnreadHint+"\n" {
 		t.Errorf("it says\n%s%v", out, err)
 	}
 }

@@ -1,6 +1,6 @@
-// Package review puts an assessment into words and evidence: the message that ends a request, and the results that explain, scan and
+// Package podreport puts an assessment into words and evidence: the message that ends a request, and the results that explain, scan and
 // wait print. It decides nothing about restarts.
-package review
+package podreport
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-package review_test
+package podreport_test
 
 import (
 	"maps"
@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/review"
+	"github.com/kick-dev/kick/internal/core/podreport"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 func second(n int64) time.Time { return time.Unix(1e9+n, 0) }
 
 func TestWhatIsKnownOfTheLastChangeOfASource(t *testing.T) {
-	type facts = review.SourceFacts
+	type facts = podreport.SourceFacts
 	type edits = []func(*facts)
 	noRecord := func(f *facts) { f.Record = nil }
 	firstRead := func(f *facts) { f.Record.FirstReadAt = f.Record.ChangedAt }

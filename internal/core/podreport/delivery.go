@@ -1,4 +1,4 @@
-package review
+package podreport
 
 import "github.com/kick-dev/kick/internal/core/assess"
 

@@ -1,4 +1,4 @@
-package review
+package podreport
 
 import (
 	"time"
