@@ -15,8 +15,8 @@ const (
 	Undeliverable
 )
 
-// Delivery concludes the review for somebody who waits.
-func (r Review) Delivery() Delivery {
+// Delivery concludes the report for somebody who waits.
+func (r Report) Delivery() Delivery {
 	drained := len(r.Terminating.Pods) == 0
 	switch r.Situation {
 	case assess.Fresh, assess.NoSources:

@@ -1,5 +1,5 @@
-// Package podreport puts an assessment into words and evidence: the message that ends a request, and the results that explain, scan and
-// wait print. It decides nothing about restarts.
+// Package podreport contains what KICK reports about the Pods: the message that ends a request, and the results that explain, scan and
+// wait print for each workload and Pod. It puts an assessment into words and evidence, and decides nothing about restarts.
 package podreport
 
 import (
@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Review is an assessment with all details and its evidence. Its Due describes the next restart even where a rollout has to end first.
-type Review struct {
+// Report is an assessment with all details and its evidence. Its Due describes the next restart even where a rollout has to end first.
+type Report struct {
 	assess.Assessment
 	// ChangeResults holds the result for each change, newest first.
 	ChangeResults freshness.ChangeResults
@@ -31,14 +31,14 @@ type Review struct {
 	nextRestart freshness.ChangeResults
 }
 
-// Of assesses and reviews a workload. The arguments are those of assess.Of, but the facts need the snapshot even of an idle workload.
-func Of(status *v1alpha1.KickRequestStatus, facts *assess.Facts, now time.Time) Review {
+// Of assesses a workload for a report. The arguments are those of assess.Of, but the facts need the snapshot even of an idle workload.
+func Of(status *v1alpha1.KickRequestStatus, facts *assess.Facts, now time.Time) Report {
 	return From(assess.Of(status, facts, now), status, facts, now)
 }
 
-// From reviews an assessment that was made from the other arguments.
-func From(a assess.Assessment, status *v1alpha1.KickRequestStatus, facts *assess.Facts, now time.Time) Review {
-	r := Review{facts: facts}
+// From reports on an assessment that was made from the other arguments.
+func From(a assess.Assessment, status *v1alpha1.KickRequestStatus, facts *assess.Facts, now time.Time) Report {
+	r := Report{facts: facts}
 	r.Assessment, r.nextRestart = a.WithAllDetails(status, facts, now)
 	if a.TemplateUsedElsewhere {
 		return r
@@ -62,22 +62,22 @@ func From(a assess.Assessment, status *v1alpha1.KickRequestStatus, facts *assess
 }
 
 // Rollout is what the workload's status reports.
-func (r Review) Rollout() rollout.State { return r.facts.Rollout }
+func (r Report) Rollout() rollout.State { return r.facts.Rollout }
 
 // RolloutFinished is RolloutDone, but includes the new Pods of an OnDelete workload, whose status does not wait for them.
-func (r Review) RolloutFinished() bool { return r.RolloutDone && !r.awaitsNewPods }
+func (r Report) RolloutFinished() bool { return r.RolloutDone && !r.awaitsNewPods }
 
 // OnlyAwaitsFailingPods reports whether KICK's restart has reached every Pod, and some Pods are failing while others are ready. Only the
 // user can know whether the change is the cause.
-func (r Review) OnlyAwaitsFailingPods() bool {
+func (r Report) OnlyAwaitsFailingPods() bool {
 	return r.Stamp == assess.OnTemplate && len(r.StaleChanges()) == 0 && r.Readiness.AnyReady() && r.Readiness.Counting.AnyFailing()
 }
 
-// Message is the Message of the reviewed assessment.
-func (r Review) Message() string { return Message(&r.Assessment, r.facts) }
+// Message is the Message of the assessment.
+func (r Report) Message() string { return Message(&r.Assessment, r.facts) }
 
 // Routine reports whether the Message has no exception and no remark, such as a Pod that is not ready or an earlier failure.
-func (r Review) Routine() bool {
+func (r Report) Routine() bool {
 	hasException := r.Unverified.Any() || len(r.Unverified.NotReadyPods)+len(r.Assumed) > 0
 	return !hasException && !r.TemplateUsedElsewhere && r.Completion != assess.CompleteAfterFailure && len(r.facts.Pods) > 0
 }
@@ -105,7 +105,7 @@ const OtherKeysMessage = "KICK only follows the keys that the Pod template uses,
 
 // StaleForOtherKeys reports whether a Pod may lack a change of keys that it reads and the template does not. Under granularity Key such a
 // change is not among those of the workload.
-func (r Review) StaleForOtherKeys(source sourceref.Source, changedAt time.Time) bool {
+func (r Report) StaleForOtherKeys(source sourceref.Source, changedAt time.Time) bool {
 	template := sourceref.Find(r.facts.References, source)
 	pods := slices.DeleteFunc(slices.Clone(r.facts.Pods), func(pod freshness.Pod) bool {
 		return !slices.ContainsFunc(pod.SourceRefs, func(ref sourceref.Reference) bool { return ref.ReadsMoreThan(template) })
@@ -117,7 +117,7 @@ func (r Review) StaleForOtherKeys(source sourceref.Source, changedAt time.Time) 
 }
 
 // MayFixCrashingPods reports whether the next restart delivers a change that some crashing Pod lacks, and so may fix it.
-func (r Review) MayFixCrashingPods() bool {
+func (r Report) MayFixCrashingPods() bool {
 	staleAndCrashing := func(pod freshness.PodResult) bool {
 		return pod.Reason == freshness.ScheduledBeforeChange && pod.Crashing
 	}
@@ -128,6 +128,6 @@ func (r Review) MayFixCrashingPods() bool {
 
 // OnlyFirstReadChanges reports whether a restart is due only for timestamps from KICK's first read of a source, and not for a change that
 // KICK saw.
-func (r Review) OnlyFirstReadChanges() bool {
+func (r Report) OnlyFirstReadChanges() bool {
 	return len(r.ChangesToDeliver) > 0 && len(r.ChangesToDeliver.Without(freshness.Coverage{Changes: r.facts.FirstReadChanges})) == 0
 }

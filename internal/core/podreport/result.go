@@ -23,8 +23,8 @@ type Result struct {
 	Text    string  `json:"text"`
 }
 
-// Result sums up the review. The policies leave out the excluded sources.
-func (r Review) Result(excluded []sourceref.Source) Result {
+// Result sums up the report. The policies leave out the excluded sources.
+func (r Report) Result(excluded []sourceref.Source) Result {
 	const mayBeStale = "at least one Pod may still have the old value of a Secret or ConfigMap"
 	switch {
 	case !r.facts.Policy.Managed():
@@ -47,7 +47,7 @@ func (r Review) Result(excluded []sourceref.Source) Result {
 	}
 }
 
-func (r Review) resultWithoutStalePods(excluded []sourceref.Source) Result {
+func (r Report) resultWithoutStalePods(excluded []sourceref.Source) Result {
 	const runningUpToDate = "the Pods that keep running are up to date, but "
 	switch unreadMessage := r.facts.UnreadMessage(); {
 	case len(r.Terminating.Pods) > 0:

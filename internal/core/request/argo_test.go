@@ -190,9 +190,9 @@ func TestADeploymentWithoutPodsIsUnverifiedIfArgoRolloutsAreForbidden(t *testing
 	f.facts.TemplateUser.Forbidden = true
 	for replicas, unverified := range map[int32]bool{0: true, 2: false} {
 		f.facts.Rollout.Replicas = replicas
-		reviewed := podreport.Of(nil, &f.facts, f.now)
-		if reviewed.Unverified.Any() != unverified || strings.Contains(reviewed.Message(), "rollouts.argoproj.io") != unverified {
-			t.Errorf("%d replicas: got %q", replicas, reviewed.Message())
+		podReport := podreport.Of(nil, &f.facts, f.now)
+		if podReport.Unverified.Any() != unverified || strings.Contains(podReport.Message(), "rollouts.argoproj.io") != unverified {
+			t.Errorf("%d replicas: got %q", replicas, podReport.Message())
 		}
 	}
 }

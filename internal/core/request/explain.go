@@ -12,7 +12,7 @@ import (
 
 // Explanation is a decision with its reasons.
 type Explanation struct {
-	podreport.Review
+	podreport.Report
 	// Step is what Next decides on the same facts.
 	Step Step
 	// Gate holds the result of each check, and GateInput the input of the checks.
@@ -25,7 +25,7 @@ type Explanation struct {
 func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Settings, now time.Time) Explanation {
 	a := assess.Of(status, &facts, now)
 	d := decision{&a, cmp.Or(status, &v1alpha1.KickRequestStatus{}), &facts, settings, now}
-	explanation := Explanation{Review: podreport.From(a, status, &facts, now), Step: d.step()}
+	explanation := Explanation{Report: podreport.From(a, status, &facts, now), Step: d.step()}
 	d.Assessment = &explanation.Assessment
 	explanation.GateInput = restartOf(d).gateInput()
 	explanation.Gate = gate.RunChecks(explanation.GateInput)

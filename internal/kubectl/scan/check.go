@@ -147,7 +147,7 @@ func (c *checker) history(namespace string, name sourceref.Source) *sourceHistor
 // checkOwner adds an owner to each source that its Pods use. KICK's own assessment is used for the sources that KICK follows.
 func (c *checker) checkOwner(o *owner) {
 	o.pods = freshness.WithDeclaredSources(o.pods, o.references)
-	reviewed := c.review(o)
+	podReport := c.podReportOf(o)
 	named := c.query.Source
 	if c.query.BeforeRevocation && o.switchesTo(named, slices.Concat(c.query.Expected.Keys(), c.query.Rotation.Keys)) {
 		h := c.history(o.namespace, named)
@@ -161,9 +161,9 @@ func (c *checker) checkOwner(o *owner) {
 		u := sourceUse{owner: o, reference: reference, history: c.history(o.namespace, reference.Source), named: c.query.Source.Name != ""}
 		u.keys = u.history.keysThatCount(c.query.Rotation)
 		ofSource := func(result *freshness.ChangeResult) bool { return result.Source == reference.Source }
-		if n := slices.IndexFunc(reviewed.ChangeResults, ofSource); n >= 0 {
-			u.changeResult = reviewed.ChangeResults[n]
-			u.review = &reviewed
+		if n := slices.IndexFunc(podReport.ChangeResults, ofSource); n >= 0 {
+			u.changeResult = podReport.ChangeResults[n]
+			u.podReport = &podReport
 			u.trusted = u.changeResult.Proof == freshness.ByTrust
 		}
 		c.noteReader(&u)
@@ -173,7 +173,7 @@ func (c *checker) checkOwner(o *owner) {
 			consumer.Target = c.targetOf(&u, consumer.Pods)
 			consumer.Restart = c.restartOf(&u, &consumer)
 		} else if u.named || u.history.byValue {
-			u.history.noteRollout(o, &reviewed, c.now)
+			u.history.noteRollout(o, &podReport, c.now)
 		}
 		h := u.history
 		h.Consumers = append(h.Consumers, consumer)
@@ -193,7 +193,7 @@ func (c *checker) checkWithoutPods() {
 			continue
 		}
 		if c.metadata(source.Key{Namespace: o.namespace, Source: name}) != nil {
-			c.history(o.namespace, name).noteRollout(o, new(c.review(o)), c.now)
+			c.history(o.namespace, name).noteRollout(o, new(c.podReportOf(o)), c.now)
 		}
 		if c.query.WithoutPods {
 			add(o.namespace, o.String(), "no running Pod uses it; a new Pod will read the current value")
@@ -207,10 +207,10 @@ func (c *checker) checkWithoutPods() {
 	}
 }
 
-// review assesses a managed workload. It needs no revision: the Pods of a revision that proves a change are newer than the change too.
-func (c *checker) review(o *owner) podreport.Review {
+// podReportOf assesses a managed workload. It needs no revision: the Pods of a revision that proves a change are newer than the change too.
+func (c *checker) podReportOf(o *owner) podreport.Report {
 	if !o.effective.Managed() || o.templateUser != "" {
-		return podreport.Review{}
+		return podreport.Report{}
 	}
 	return podreport.Of(o.status(), c.factsOf(o), c.now)
 }

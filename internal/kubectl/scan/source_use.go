@@ -19,9 +19,9 @@ type sourceUse struct {
 	history   *sourceHistory
 	// changeResult is the result of the check. It is nil if KICK does not check the source.
 	changeResult *freshness.ChangeResult
-	// review is nil unless KICK restarts the owner for this source. trusted is true if adoption: Trust covers the last change.
-	review  *podreport.Review
-	trusted bool
+	// podReport is nil unless KICK restarts the owner for this source. trusted is true if adoption: Trust covers the last change.
+	podReport *podreport.Report
+	trusted   bool
 	// named is true if the query names the source. The result then includes uncertainties that would be noise in a scan of all sources.
 	named bool
 	// keys are the only keys that count, empty for all.
@@ -65,7 +65,7 @@ func (u *sourceUse) podCheck(pod *freshness.Pod, stale bool) podreport.PodCheck 
 	if h.metadata != nil {
 		check.Observe = u.observe
 	}
-	knownOnlyByMetadata := h.metadata != nil && h.record == nil && u.review == nil
+	knownOnlyByMetadata := h.metadata != nil && h.record == nil && u.podReport == nil
 	if knownOnlyByMetadata && h.written.Equal(h.metadata.CreationTimestamp.Time) {
 		check.Use.UnchangedSince = h.written
 	}
@@ -87,7 +87,7 @@ func (u *sourceUse) onlyWritten() bool {
 		return h.ChangedAt.IsZero() && !h.Missing
 	}
 	var effective policy.Effective
-	if u.review != nil {
+	if u.podReport != nil {
 		effective = u.owner.effective
 	}
 	return h.readState(u.owner, effective, u.reference).FromFirstRead

@@ -49,18 +49,18 @@ func (r checkResult) progress() string {
 // state describes an unfinished wait in full, for a timeout.
 func (r checkResult) state() string { return withCrashes(r.line, r.crashes) }
 
-func deliveredResult(input explain.Input, reviewed podreport.Review, readStates []facts.SourceReadState) checkResult {
+func deliveredResult(input explain.Input, podReport podreport.Report, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{
-		done: true, unverified: reviewed.Unverified.Any(), belowPartition: reviewed.Unverified.Partition, assumed: reviewed.Assumed,
-		excluded: input.ExcludedSources(), notInTemplate: reviewed.PodOnlySources,
-		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: reviewed.Message(), routine: reviewed.Routine(),
+		done: true, unverified: podReport.Unverified.Any(), belowPartition: podReport.Unverified.Partition, assumed: podReport.Assumed,
+		excluded: input.ExcludedSources(), notInTemplate: podReport.PodOnlySources,
+		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: podReport.Message(), routine: podReport.Routine(),
 	}
 	for _, readState := range readStates {
 		if !readState.Forbidden { // KICK may follow the source by a policy that the user may not read.
 			result.excluded = slices.DeleteFunc(result.excluded, func(source sourceref.Source) bool { return source == readState.Source })
 		}
 		otherKeysChanged := readState.LastChange.After(readState.ChangedAt)
-		if !result.unverified && otherKeysChanged && reviewed.StaleForOtherKeys(readState.Source, readState.LastChange) {
+		if !result.unverified && otherKeysChanged && podReport.StaleForOtherKeys(readState.Source, readState.LastChange) {
 			result.unverified = true
 			result.line = textutil.JoinParts(podreport.OtherKeysMessage,
 				advice.Wait.On(advice.In(input.Namespace, readState.Source.DisplayName()), "to check it").String())
