@@ -4,7 +4,7 @@
 // What has changed:
 //
 //	sourceref          Which sources does a Pod template consume?
-//	compat             Which sources do the annotations of Reloader and Wave name?
+//	toolannotation     Which sources do the annotations of Reloader and Wave name?
 //	policy             Which workloads and sources do the policies select, and why does a selector miss?
 //	fingerprint        What is the keyed hash of some content?
 //	sourcerecord       Has the content changed, and when? Has KICK read a write?

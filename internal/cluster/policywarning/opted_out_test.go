@@ -10,13 +10,13 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/compat"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // The workload uses the Secret db and the ConfigMap settings.
 func TestAPolicyIsWarnedIfItFollowsASourceThatReloaderLeavesOut(t *testing.T) {
 	type annotations = map[string]string
-	r := compat.DefaultReloaderAnnotations()
+	r := toolannotation.DefaultReloaderAnnotations()
 	onlySecrets := v1alpha1.Discovery{SourceKinds: []v1alpha1.SourceKind{v1alpha1.Secret}}
 	honoring := v1alpha1.Discovery{Honor: []v1alpha1.Tool{v1alpha1.Reloader}}
 	for name, tc := range map[string]struct {

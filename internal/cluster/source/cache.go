@@ -20,8 +20,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/helm"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // entry is the cached form of a source. Clusters have many more Secrets and ConfigMaps than anybody consumes, and a whole
@@ -68,7 +68,7 @@ func seconds(at time.Time) uint32 { return uint32(min(max(at.Unix(), 0), math.Ma
 // can give these annotations any name.
 func marksOf(metadata *metav1.PartialObjectMetadata) (marks []string) {
 	for name, value := range metadata.Annotations {
-		if compat.CanBeMark(value) {
+		if toolannotation.CanBeMark(value) {
 			marks = append(marks, name)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // Flagger serves from a copy of its target, the primary, and replaces the primary's metadata at each promotion. Users and GitOps tools
@@ -106,7 +106,8 @@ func (w *Workload) ReadsCopyOf(source sourceref.Source) bool {
 // declaresSources reports whether an annotation of the workload can add to the IndexKeys of its primary.
 func (w *Workload) declaresSources() bool {
 	for name := range w.object.GetAnnotations() {
-		if name == sourceref.ExtraSources || compat.IsReloaderAnnotation(name) || strings.HasPrefix(name, compat.WavePrefix) {
+		ofOtherTool := toolannotation.IsReloaderAnnotation(name) || strings.HasPrefix(name, toolannotation.WavePrefix)
+		if name == sourceref.ExtraSources || ofOtherTool {
 			return true
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // References are the sources that the Pod template consumes, and those that it or the workload declares.
@@ -44,7 +44,7 @@ func annotationIndexKey(source sourceref.Source) string { return "listed/" + sou
 // annotationIndexKeys returns the index keys for the sources that the annotations of other tools list.
 func (w *Workload) annotationIndexKeys() (values []string) {
 	for _, tool := range []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave} {
-		named, open := compat.TriggersOf(tool, w.ForPolicy().Annotated()).Listed()
+		named, open := toolannotation.TriggersOf(tool, w.ForPolicy().Annotated()).Listed()
 		for _, kind := range open {
 			named = append(named, sourceref.Source{Kind: kind, Name: anyName})
 		}

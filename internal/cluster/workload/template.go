@@ -7,10 +7,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // PodTemplate holds the fields of a Pod template that KICK reads.
@@ -58,6 +58,7 @@ func (t PodTemplate) slim() PodTemplate {
 // keepInCache reports whether KICK may need an annotation of a Pod template. A later policy may give Reloader's annotations any name, so
 // the value has to show that an annotation can be dropped.
 func keepInCache(name, value string) bool {
-	knownName := name == v1alpha1.RestartedAtAnnotation || compat.IsReloaderAnnotation(name) || sourceref.ResemblesExtraSources(name)
-	return knownName || !compat.IsOpaque(name, value)
+	knownName := name == v1alpha1.RestartedAtAnnotation || toolannotation.IsReloaderAnnotation(name) ||
+		sourceref.ResemblesExtraSources(name)
+	return knownName || !toolannotation.IsOpaque(name, value)
 }

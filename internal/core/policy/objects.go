@@ -6,8 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // Workload holds the fields of a workload that policies need. It may share memory with a cache.
@@ -21,8 +21,8 @@ type Workload struct {
 }
 
 // Annotated returns the annotations that Reloader and Wave read.
-func (w Workload) Annotated() compat.WorkloadAnnotations {
-	return compat.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.PodAnnotations}
+func (w Workload) Annotated() toolannotation.WorkloadAnnotations {
+	return toolannotation.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.PodAnnotations}
 }
 
 // Source holds the fields of a Secret or ConfigMap that policies need.

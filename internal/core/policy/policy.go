@@ -14,9 +14,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/schedule"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // Policy is a KickPolicy or a ClusterKickPolicy with its selectors parsed.
@@ -96,7 +96,7 @@ type Policy struct {
 	honoredTools     []v1alpha1.Tool
 	ignoresGenerated bool
 	// reloader is nil unless the policy honors Reloader. renamesAnnotations is true if the policy renames any annotation of Reloader.
-	reloader                          *compat.ReloaderAnnotations
+	reloader                          *toolannotation.ReloaderAnnotations
 	renamesAnnotations, autoReloadAll bool
 	// sourceKinds is empty if both Secrets and ConfigMaps count.
 	sourceKinds []v1alpha1.SourceKind

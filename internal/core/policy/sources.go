@@ -8,8 +8,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // IgnoreLabel (Label): with the value `"true"`, makes every policy ignore the changes of this source.
@@ -23,8 +23,8 @@ const SecretsNotFollowed = "KICK does not follow Secrets (the chart value follow
 // toolTriggers says which sources restart a workload, according to its annotations for one honored tool.
 type toolTriggers struct {
 	// reloader is nil for Wave.
-	reloader *compat.ReloaderAnnotations
-	compat.Triggers
+	reloader *toolannotation.ReloaderAnnotations
+	toolannotation.Triggers
 }
 
 // HonorsAnnotations reports whether the policy follows the annotations of Reloader or Wave.
@@ -38,7 +38,7 @@ func (p *Policy) parseReloader(given *v1alpha1.ReloaderSettings, path *field.Pat
 		settings := ptr.Deref(given, v1alpha1.ReloaderSettings{})
 		p.autoReloadAll = settings.AutoReloadAll
 		p.renamesAnnotations = len(settings.Annotations) > 0
-		p.reloader, errs = compat.RenamedReloaderAnnotations(settings.Annotations, path.Child("annotations"))
+		p.reloader, errs = toolannotation.RenamedReloaderAnnotations(settings.Annotations, path.Child("annotations"))
 	} else if given != nil {
 		errs = append(errs, field.Forbidden(path, "has no effect without Reloader in spec.discovery.honor; add it there"))
 	}
@@ -58,7 +58,7 @@ func (p Policy) For(workload Workload) Policy {
 		}
 	}
 	if slices.Contains(p.honoredTools, v1alpha1.Wave) {
-		if triggers := compat.TriggersOf(v1alpha1.Wave, workload.Annotated()); triggers.Enabled() {
+		if triggers := toolannotation.TriggersOf(v1alpha1.Wave, workload.Annotated()); triggers.Enabled() {
 			p.triggers = append(p.triggers, toolTriggers{Triggers: triggers})
 		}
 	}
@@ -140,9 +140,9 @@ func (p Policy) exclusion(source Source) Exclusion {
 
 // exclusion treats a source that the workload declares to KICK as if the tool's annotations named it.
 func (t toolTriggers) exclusion(source Source) Exclusion {
-	marked := t.reloader != nil && compat.CanBeMark(source.Annotations[t.reloader.Match])
+	marked := t.reloader != nil && toolannotation.CanBeMark(source.Annotations[t.reloader.Match])
 	switch {
-	case t.Excludes(source.Source), t.reloader != nil && compat.CanBeMark(source.Annotations[t.reloader.Ignore]):
+	case t.Excludes(source.Source), t.reloader != nil && toolannotation.CanBeMark(source.Annotations[t.reloader.Ignore]):
 		return ExcludedByAnnotation
 	case source.Origin == sourceref.Declared,
 		source.Origin == sourceref.Template && t.RestartsOn(source.Source, marked),
@@ -219,7 +219,7 @@ func (e Effective) followsCSI(enabled func(toolTriggers) bool) bool {
 // AnnotationWarnings lists the annotations of a workload that do not have the intended effect under these policies.
 func AnnotationWarnings(policies []Policy, workload Workload) []string {
 	warnings := sourceref.DeclarationProblems(workload.Annotations, workload.PodAnnotations)
-	var reloaders []*compat.ReloaderAnnotations
+	var reloaders []*toolannotation.ReloaderAnnotations
 	csi := false
 	wave := false
 	for _, p := range policies {
@@ -236,7 +236,7 @@ func AnnotationWarnings(policies []Policy, workload Workload) []string {
 		warnings = append(warnings, slices.DeleteFunc(names.Warnings(workload.Annotated(), csi, reloaders...), known)...)
 	}
 	if wave {
-		warnings = append(warnings, compat.WaveWarnings(workload.Annotated())...)
+		warnings = append(warnings, toolannotation.WaveWarnings(workload.Annotated())...)
 	}
 	return warnings
 }

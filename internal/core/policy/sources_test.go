@@ -7,14 +7,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 type annotations = map[string]string
 
-var reloader = compat.DefaultReloaderAnnotations()
+var reloader = toolannotation.DefaultReloaderAnnotations()
 
 func policyWithDiscovery(discovery v1alpha1.Discovery) policy.Policy {
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Discovery: discovery}})
@@ -46,14 +46,14 @@ func TestHonorFollowsExactlyWhatTheAnnotationsName(t *testing.T) {
 	}{
 		{nil, nil, "unmanaged"},
 		{annotations{reloader.Auto: "false"}, annotations{reloader.Auto: "true"}, "unmanaged"},
-		{annotations{reloader.SecretReload: " , ", reloader.SecretExclude: "db", compat.WaveSecrets: "far"}, nil, "unmanaged"},
+		{annotations{reloader.SecretReload: " , ", reloader.SecretExclude: "db", toolannotation.WaveSecrets: "far"}, nil, "unmanaged"},
 		{annotations{reloader.Auto: "true"}, nil, "db marked declared settings"},
 		{nil, annotations{reloader.ConfigMapAuto: "True"}, "declared settings"},
 		{annotations{reloader.SecretAuto: "true", reloader.SecretExclude: "db, declared"}, nil, "marked"},
 		{annotations{reloader.Search: "true"}, nil, "marked declared"},
 		{annotations{reloader.SecretReload: "f.*,ignored,settings"}, nil, "far declared"},
-		{annotations{compat.WaveUpdate: "true", compat.WaveSecrets: "shop/far"}, nil, "db marked ignored far declared settings"},
-		{annotations{compat.WaveUpdate: "true", compat.WaveSecrets: "bank/far,f.r"}, nil, "db marked ignored declared settings"},
+		{annotations{toolannotation.WaveUpdate: "true", toolannotation.WaveSecrets: "shop/far"}, nil, "db marked ignored far declared settings"},
+		{annotations{toolannotation.WaveUpdate: "true", toolannotation.WaveSecrets: "bank/far,f.r"}, nil, "db marked ignored declared settings"},
 	} {
 		w := annotated(tc.own)
 		w.PodAnnotations = tc.pod
@@ -74,7 +74,7 @@ func TestHonorFollowsExactlyWhatTheAnnotationsName(t *testing.T) {
 }
 
 func TestOnlyAPolicyThatHonorsAToolFollowsItsNames(t *testing.T) {
-	w := annotated(annotations{reloader.SecretReload: "far", compat.WaveUpdate: "true"})
+	w := annotated(annotations{reloader.SecretReload: "far", toolannotation.WaveUpdate: "true"})
 	narrow := policyWithDiscovery(v1alpha1.Discovery{
 		Honor: []v1alpha1.Tool{v1alpha1.Reloader}, DependencySelector: &metav1.LabelSelector{MatchLabels: map[string]string{"tier": "db"}},
 	})

@@ -11,9 +11,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
@@ -52,7 +52,7 @@ func checkOtherTools(ctx context.Context, c *checker) {
 		restarts := func(w *workload.Workload) bool { return wave.Restarts(migrate.WorkloadOf(w)) }
 		c.checkDoubleRestarts(ctx, v1alpha1.Wave, wave.Deployment, all, restarts)
 	}
-	c.checkPausedByReloader(all, append(reloaders, migrate.Reloader{ReloaderAnnotations: compat.DefaultReloaderAnnotations()}))
+	c.checkPausedByReloader(all, append(reloaders, migrate.Reloader{ReloaderAnnotations: toolannotation.DefaultReloaderAnnotations()}))
 }
 
 // checkPausedByReloader names the Deployments that only Reloader would resume.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // difference is one kind of difference between KICK and the other tool, with the objects that it concerns.
@@ -167,22 +167,22 @@ func (r *Reloader) ambiguous(w Workload) bool {
 		return !slices.Contains(plain, w.Annotations[name]) || !slices.Contains(plain, w.TemplateAnnotations[name])
 	}
 	excludes := has(w.Annotations, r.SecretExclude) || has(w.Annotations, r.ConfigMapExclude)
-	splitAnnotations := excludes && r.Triggers(compat.WorkloadAnnotations{PodTemplate: w.TemplateAnnotations}, false).Enabled()
+	splitAnnotations := excludes && r.Triggers(toolannotation.WorkloadAnnotations{PodTemplate: w.TemplateAnnotations}, false).Enabled()
 	return splitAnnotations || slices.ContainsFunc([]string{r.Auto, r.SecretAuto, r.ConfigMapAuto, r.ClassAuto}, nonBoolean)
 }
 
 func (m *Migration) compareWave(w Workload) {
-	for _, warning := range compat.WaveWarnings(w.annotated()) {
+	for _, warning := range toolannotation.WaveWarnings(w.annotated()) {
 		m.addDifference(w.qualifiedName(), warning)
 	}
-	m.addDifferenceIf(has(w.Annotations, compat.WaveSchedulingDisabled), w,
+	m.addDifferenceIf(has(w.Annotations, toolannotation.WaveSchedulingDisabled), w,
 		"Wave blocks the scheduling of new Pods, because a Secret or ConfigMap is missing. "+
 			"Before you uninstall Wave, create the missing object, or restore schedulerName in the Pod template.")
 	m.addDifferenceIf(w.annotatedForWave() && !m.restartedByWave(w), w,
 		"annotated, but Wave watches other namespaces only (--namespaces), so KICK does not restart these workloads either.")
 	if m.restartedByWave(w) && m.checkSupported(w) {
 		m.addDifference(w.qualifiedName(), deletionsMessage)
-		extras := strings.TrimSpace(w.Annotations[compat.WaveSecrets] + w.Annotations[compat.WaveConfigMaps])
+		extras := strings.TrimSpace(w.Annotations[toolannotation.WaveSecrets] + w.Annotations[toolannotation.WaveConfigMaps])
 		m.addDifferenceIf(extras != "" && !m.honors, w, uncoveredSourcesMessage)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // ByAnnotations makes a policy for each tool that follows the tool's existing annotations. It makes a ClusterKickPolicy if the migration is
@@ -50,7 +50,7 @@ func (m *Migration) addHonorPolicies(spec v1alpha1.KickPolicySpec, namespaces me
 // specOf converts the flags of a Reloader to a policy spec.
 func (m *Migration) specOf(r *Reloader) v1alpha1.KickPolicySpec {
 	spec := r.policyOptions().spec()
-	defaults := compat.DefaultReloaderAnnotations()
+	defaults := toolannotation.DefaultReloaderAnnotations()
 	spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
 	if r.enabled("auto-reload-all") || r.ReloaderAnnotations != defaults {
 		spec.Discovery.Reloader = &v1alpha1.ReloaderSettings{

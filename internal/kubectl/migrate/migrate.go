@@ -12,10 +12,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // Cluster is the input of a migration.
@@ -88,8 +88,8 @@ func (w Workload) restartable() bool {
 
 func (w Workload) qualifiedName() string { return w.Namespace + "/" + w.String() }
 
-func (w Workload) annotated() compat.WorkloadAnnotations {
-	return compat.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.TemplateAnnotations}
+func (w Workload) annotated() toolannotation.WorkloadAnnotations {
+	return toolannotation.WorkloadAnnotations{Namespace: w.Namespace, Workload: w.Annotations, PodTemplate: w.TemplateAnnotations}
 }
 
 func has(annotations map[string]string, name string) bool {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // Reloader is an installation of Stakater Reloader.
@@ -22,7 +22,7 @@ type Reloader struct {
 	Namespace string
 	// Deployment is nil if only the published settings were found.
 	Deployment *appsv1.Deployment
-	compat.ReloaderAnnotations
+	toolannotation.ReloaderAnnotations
 	// isV1 is true if it is known to be version 1.
 	isV1 bool
 	// flags holds the settings by the name of their flag, wherever they came from.
@@ -35,7 +35,7 @@ type Reloader struct {
 }
 
 func newReloader(namespace string) *Reloader {
-	return &Reloader{Namespace: namespace, ReloaderAnnotations: compat.DefaultReloaderAnnotations(), flags: map[string]string{}}
+	return &Reloader{Namespace: namespace, ReloaderAnnotations: toolannotation.DefaultReloaderAnnotations(), flags: map[string]string{}}
 }
 
 // defaultReloader stands in for a Reloader that was not found. It has the integrations that the annotations of the workloads need.
@@ -128,14 +128,14 @@ func (r *Reloader) policyOptions() policyOptions {
 }
 
 // triggers returns the triggers of a workload for the kinds of sources that Reloader watches.
-func (r *Reloader) triggers(w Workload) compat.Triggers {
+func (r *Reloader) triggers(w Workload) toolannotation.Triggers {
 	found := r.Triggers(w.annotated(), r.enabled("auto-reload-all"))
-	maps.DeleteFunc(found, func(kind v1alpha1.SourceKind, _ compat.Trigger) bool { return !r.watches(kind) })
+	maps.DeleteFunc(found, func(kind v1alpha1.SourceKind, _ toolannotation.Trigger) bool { return !r.watches(kind) })
 	return found
 }
 
 // coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
-func coversFutureSources(triggers compat.Triggers) bool {
+func coversFutureSources(triggers toolannotation.Triggers) bool {
 	secrets := triggers[v1alpha1.Secret]
 	configMaps := triggers[v1alpha1.ConfigMap]
 	auto := secrets.Auto || configMaps.Auto

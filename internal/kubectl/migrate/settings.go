@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // setting is a flag of Reloader, with the keys under which versions 1 and 2 publish it.
@@ -27,7 +27,7 @@ type setting struct {
 // settingsOf lists the settings that change what Reloader restarts.
 //
 // Source for version 1: pkg/common/common.go and internal/pkg/util/util.go of stakater/Reloader.
-func settingsOf(n *compat.ReloaderAnnotations) []setting {
+func settingsOf(n *toolannotation.ReloaderAnnotations) []setting {
 	return []setting{
 		{"auto-reload-all", "autoReloadAll", nil},
 		{"is-Argo-Rollouts", "isArgoRollouts argoRolloutsEnabled", nil},

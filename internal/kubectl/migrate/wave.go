@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 var (
@@ -62,7 +62,7 @@ func (wave Wave) Restarts(w Workload) bool {
 }
 
 func (w Workload) annotatedForWave() bool {
-	return w.restartable() && w.Annotations[compat.WaveUpdate] == "true"
+	return w.restartable() && w.Annotations[toolannotation.WaveUpdate] == "true"
 }
 
 // restartedByWave reports whether one of the installations of Wave restarts a workload.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/compat"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
 // readSources keeps the metadata of the sources of one kind.
@@ -60,7 +60,7 @@ func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (
 // dropValues removes the annotations that may hold values. Of kubectl's copy of the object, it keeps the name.
 func dropValues(annotations map[string]string) {
 	_, applied := annotations[corev1.LastAppliedConfigAnnotation]
-	maps.DeleteFunc(annotations, func(_, value string) bool { return !compat.CanBeMark(value) })
+	maps.DeleteFunc(annotations, func(_, value string) bool { return !toolannotation.CanBeMark(value) })
 	if applied {
 		annotations[corev1.LastAppliedConfigAnnotation] = ""
 	}

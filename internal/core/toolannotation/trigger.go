@@ -1,6 +1,6 @@
-// Package compat reads the annotations by which Stakater Reloader and Wave are told what to restart. The manager follows these annotations,
-// and kubectl kick migrate translates them.
-package compat
+// Package toolannotation reads the annotations by which other tools, Stakater Reloader and Wave, are told what to restart. The manager
+// follows these annotations, and kubectl kick migrate translates them.
+package toolannotation
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-package compat_test
+package toolannotation_test
 
 import (
 	"fmt"
@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/compat"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
-func listing(list string) compat.WorkloadAnnotations {
-	return compat.WorkloadAnnotations{Workload: map[string]string{compat.DefaultReloaderAnnotations().SecretReload: list}}
+func listing(list string) toolannotation.WorkloadAnnotations {
+	return toolannotation.WorkloadAnnotations{Workload: map[string]string{toolannotation.DefaultReloaderAnnotations().SecretReload: list}}
 }
 
 func secret(name string) sourceref.Source { return sourceref.Source{Kind: v1alpha1.Secret, Name: name} }
@@ -24,7 +24,7 @@ func TestAListNamesWhatReloaderWouldMatch(t *testing.T) {
 		{"a|b", "a-and-more", "b-and-more", "[] [Secret]"},
 		{"(,db", "db", "(", "[Secret/db] []"},
 	} {
-		triggers := compat.TriggersOf(v1alpha1.Reloader, listing(tc.list))
+		triggers := toolannotation.TriggersOf(v1alpha1.Reloader, listing(tc.list))
 		if !triggers.Lists(secret(tc.names)) || triggers.Lists(secret(tc.skips)) || fmt.Sprint(triggers.Listed()) != tc.listed {
 			t.Errorf("%q has to name %s, skip %s and list %s", tc.list, tc.names, tc.skips, tc.listed)
 		}
@@ -44,8 +44,8 @@ func TestAHugeOrInvalidListIsTruncatedWithAWarning(t *testing.T) {
 		{strings.Repeat("name,", 50000), "only the first 500", 500},
 	} {
 		w := listing("d.*," + tc.list)
-		triggers := compat.TriggersOf(v1alpha1.Reloader, w)
-		warnings := strings.Join(new(compat.DefaultReloaderAnnotations()).Warnings(w, false), "\n")
+		triggers := toolannotation.TriggersOf(v1alpha1.Reloader, w)
+		warnings := strings.Join(new(toolannotation.DefaultReloaderAnnotations()).Warnings(w, false), "\n")
 		if kept := len(triggers[v1alpha1.Secret].Patterns()); kept > tc.limit || !triggers.Lists(secret("db")) {
 			t.Errorf("%.40q: keeps %d entries, want the first and at most %d", tc.list, kept, tc.limit)
 		}
