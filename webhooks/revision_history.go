@@ -64,7 +64,7 @@ func (g *guard) readStampHistory(ctx context.Context, request admission.Request,
 			return history, nil
 		}
 	}
-	if at, hasKICKFormat := workload.StampTime(change.stamp); hasKICKFormat && change.templateChanged() {
+	if at, hasKICKFormat := workload.ParseOwnStamp(change.stamp); hasKICKFormat && change.templateChanged() {
 		history.writtenByKICK, err = g.writtenByKICK(ctx, request.Namespace, change.stamp, at)
 	}
 	return history, err

@@ -94,7 +94,7 @@ func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 		return "-"
 	}
 	end := cmp.Or(gate.RequeueAt, gate.EndsAt)
-	if at := requeststatus.StampTime(end); at.After(now) {
+	if at := requeststatus.ParseRFC3339(end); at.After(now) {
 		end += " (in " + duration.HumanDuration(at.Sub(now)) + ")"
 	}
 	clusterPolicy := requestview.BlockingClusterPolicy(gate)

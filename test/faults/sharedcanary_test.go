@@ -89,7 +89,7 @@ func (c copies) passed(ctx context.Context) error {
 		return err
 	}
 	passed := canary.Status.History[0].EndedAt
-	began := requeststatus.StampTime(follower.Status.CurrentRollout.Stamp)
+	began := requeststatus.ParseRFC3339(follower.Status.CurrentRollout.Stamp)
 	if began.Before(passed.Truncate(time.Second)) {
 		return fmt.Errorf("the follower began at %s, and its canary passed at %s", began, passed)
 	}

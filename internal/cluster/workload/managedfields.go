@@ -52,12 +52,12 @@ func (w *Workload) StampedAt() time.Time { return time.Unix(w.stampedAt, 0) }
 
 // HasOwnStamp reports whether the template has a stamp that KICK wrote, and that no other writer owns or has in a manifest.
 func (w *Workload) HasOwnStamp() bool {
-	_, hasOwnFormat := StampTime(w.Stamp())
+	_, hasOwnFormat := ParseOwnStamp(w.Stamp())
 	return hasOwnFormat && !w.stampOwnedByOther
 }
 
-// StampTime reads a value in the form of KICK's stamps: a time in UTC with a fraction of a second. It reports false for other values.
-func StampTime(value string) (time.Time, bool) {
+// ParseOwnStamp reads only the form of KICK's stamps: a time in UTC with a fraction of a second. It reports false for other values.
+func ParseOwnStamp(value string) (time.Time, bool) {
 	at, err := time.Parse(time.RFC3339Nano, value)
 	return at, err == nil && at.Nanosecond() != 0 && at.UTC().Format(time.RFC3339Nano) == value
 }

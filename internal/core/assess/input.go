@@ -237,7 +237,7 @@ func (in *input) followsOwnStamp() bool {
 
 // decidedSinceOpened reports whether the recorded restart was decided after the request last opened.
 func (in *input) decidedSinceOpened() bool {
-	return !in.OpenSince.IsZero() && !requeststatus.StampTime(in.Restart.Stamp).Before(in.OpenSince)
+	return !in.OpenSince.IsZero() && !requeststatus.ParseRFC3339(in.Restart.Stamp).Before(in.OpenSince)
 }
 
 // lastFailed reports whether the recorded restart has failed and not recovered.

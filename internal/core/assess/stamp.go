@@ -31,8 +31,8 @@ func stampStateOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) StampSt
 	if record == nil || record.Stamp == "" {
 		return NoStamp
 	}
-	ours := requeststatus.StampTime(record.Stamp)
-	current := requeststatus.StampTime(facts.Stamp)
+	ours := requeststatus.ParseRFC3339(record.Stamp)
+	current := requeststatus.ParseRFC3339(facts.Stamp)
 	plausible := !ours.IsZero() && !current.After(now)
 	later := plausible && current.After(ours)
 	issued := record.Issued || record.Stamp == facts.IssuedStamp

@@ -25,7 +25,7 @@ func TestStampState(t *testing.T) {
 		"a future time took its place":        {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: future}, Removed},
 		"other text took its place":           {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: "now"}, Removed},
 	} {
-		if got := stampStateOf(tc.record, &tc.facts, requeststatus.StampTime(later)); got != tc.want {
+		if got := stampStateOf(tc.record, &tc.facts, requeststatus.ParseRFC3339(later)); got != tc.want {
 			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}

@@ -227,7 +227,7 @@ func (m reportedMount) rotationTime(w Workload, request *v1alpha1.KickRequestSta
 	switch {
 	case covered.IsZero() || last.Stamp == "" || last.Stamp != w.Stamp:
 		return at
-	case !w.RolloutComplete && m.CreatedAt.Before(requeststatus.StampTime(last.Stamp).Truncate(time.Second)):
+	case !w.RolloutComplete && m.CreatedAt.Before(requeststatus.ParseRFC3339(last.Stamp).Truncate(time.Second)):
 		return timeutil.Latest(covered, earliest) // The restart on record replaces this Pod, whatever else reaches it meanwhile.
 	case w.RolloutComplete && endedFresh:
 		return timeutil.Latest(at, covered.Add(time.Microsecond)) // A restart cannot cover the rotation of a Pod that it created.

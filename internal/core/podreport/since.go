@@ -34,7 +34,7 @@ func CheckChangedSince(changes freshness.Changes, facts *assess.Facts, since, wa
 	if len(facts.Mounts) == 0 {
 		return result
 	}
-	restartedSince := !requeststatus.StampTime(facts.Stamp).Before(since)
+	restartedSince := !requeststatus.ParseRFC3339(facts.Stamp).Before(since)
 	result.Changed = result.Changed || restartedSince
 	result.MountsAfter = waitStartedAt
 	if result.Changed {

@@ -21,13 +21,13 @@ func (r restart) lastRestart() (last gate.LastRestart) {
 	case r.Stamp == assess.NoStamp: // The request ended without a restart.
 		last.BackoffLevel = record.Streak
 	default:
-		last.At = timeutil.LatestNotInFuture(r.now, requeststatus.StampTime(record.Stamp), record.StartedAt.Time)
+		last.At = timeutil.LatestNotInFuture(r.now, requeststatus.ParseRFC3339(record.Stamp), record.StartedAt.Time)
 		last.BackoffLevel = record.Streak
 	}
 	if history := r.before.History; !r.Stamp.Written() && len(history) > 0 { // The record no longer describes the last restart.
 		last.At = timeutil.LatestNotInFuture(r.now, history[0].StartedAt.Time)
 	}
-	last.At = timeutil.Latest(last.At, timeutil.LatestNotInFuture(r.now, requeststatus.StampTime(r.facts.Stamp)))
+	last.At = timeutil.Latest(last.At, timeutil.LatestNotInFuture(r.now, requeststatus.ParseRFC3339(r.facts.Stamp)))
 	return last
 }
 

@@ -69,7 +69,7 @@ func (d decision) certificateWarningStart(status *v1alpha1.KickRequestStatus) ti
 func (d decision) expiryWarning(gate *v1alpha1.Gate) (from time.Time, risk string) {
 	const needsRestart = ", and they get the renewed certificate only with this restart"
 	expiresAt := d.Certificate.EndsAt.Time
-	opensAt := requeststatus.StampTime(cmp.Or(gate.RequeueAt, gate.EndsAt))
+	opensAt := requeststatus.ParseRFC3339(cmp.Or(gate.RequeueAt, gate.EndsAt))
 	switch {
 	case !opensAt.IsZero() && opensAt.Before(expiresAt):
 		return time.Time{}, ""

@@ -33,7 +33,7 @@ func (d decision) markLongWait(step Step) Step {
 	if status.Waited != nil { // It is nil during the quiet period.
 		longAt = status.Waited.Since.Add(longWait)
 	}
-	endsLate := status.Gate != nil && requeststatus.StampTime(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
+	endsLate := status.Gate != nil && requeststatus.ParseRFC3339(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
 	switch {
 	case endsLate, !d.now.Before(longAt):
 		status.WaitReported = len(d.StaleChanges()) > 0 // A slow deploy of up-to-date Pods delays no restart.

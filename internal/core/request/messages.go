@@ -123,7 +123,7 @@ func withdrawnMessage(user string) string {
 
 // removerMessage names the likely remover of the stamp. managedFields do not show who removed a field, only who has set fields since.
 func removerMessage(writes []rollout.ManagerWrite, stamp string) string {
-	since := lastFieldManager(writes, requeststatus.StampTime(stamp).Truncate(time.Second))
+	since := lastFieldManager(writes, requeststatus.ParseRFC3339(stamp).Truncate(time.Second))
 	if since != "" {
 		return "after the restart, the workload was modified by " + since
 	}

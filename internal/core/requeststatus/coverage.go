@@ -53,7 +53,7 @@ func ReopeningChanges(status *v1alpha1.KickRequestStatus, changes freshness.Chan
 	if StageOf(status) != Failed || status.CurrentRollout == nil {
 		return open
 	}
-	decidedAt := StampTime(status.CurrentRollout.Stamp).Truncate(time.Second)
+	decidedAt := ParseRFC3339(status.CurrentRollout.Stamp).Truncate(time.Second)
 	maps.DeleteFunc(open, func(source sourceref.Source, at time.Time) bool {
 		_, listed := covered.Changes[source]
 		return !listed && source.Kind != v1alpha1.Manual && at.Before(decidedAt)

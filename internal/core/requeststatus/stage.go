@@ -142,8 +142,8 @@ func HasFailed(record *v1alpha1.RestartRecord) bool {
 	return record.Failure != "" || !slices.Contains([]string{"", v1alpha1.ReasonSucceeded, v1alpha1.ResultSuperseded}, record.Result)
 }
 
-// StampTime returns the time in a restart annotation, the zero time for any other text.
-func StampTime(stamp string) time.Time {
-	at, _ := time.Parse(time.RFC3339Nano, stamp)
+// ParseRFC3339 reads any RFC 3339 time, such as a stamp of any writer or the end of a wait. It returns the zero time for other text.
+func ParseRFC3339(value string) time.Time {
+	at, _ := time.Parse(time.RFC3339Nano, value)
 	return at
 }

@@ -67,7 +67,7 @@ func Of(status *v1alpha1.KickRequestStatus, facts Facts, now time.Time) State {
 	retried := requeststatus.StageOf(status) == requeststatus.RestartDenied && !facts.PatchedAt.IsZero()
 
 	current := facts.Rollout
-	restartedAt := cmp.Or(facts.PatchedAt, timeutil.Latest(requeststatus.StampTime(facts.Stamp), facts.StampedAt))
+	restartedAt := cmp.Or(facts.PatchedAt, timeutil.Latest(requeststatus.ParseRFC3339(facts.Stamp), facts.StampedAt))
 	stands := current.Complete || current.Paused || current.OnDelete
 	runs := facts.OwnRollout && !stands && now.Sub(restartedAt).Abs() < facts.Deadline
 

@@ -10,7 +10,7 @@ import (
 
 func TestWhoHoldsASlot(t *testing.T) {
 	const stamp, later = "2026-11-30T04:00:00Z", "2026-11-30T04:00:30Z"
-	restartedAt := requeststatus.StampTime(stamp)
+	restartedAt := requeststatus.ParseRFC3339(stamp)
 	now := restartedAt.Add(time.Minute)
 	status := func(phase v1alpha1.Phase, reason, stamp string, issued bool) v1alpha1.KickRequestStatus {
 		return v1alpha1.KickRequestStatus{

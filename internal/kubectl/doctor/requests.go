@@ -63,7 +63,7 @@ func checkFlapping(c *checker, requests []v1alpha1.KickRequest) {
 		request := &requests[i]
 		restartRecord := request.Status.CurrentRollout
 		gate := request.Status.Gate
-		waiting := gate != nil && gate.Reason == v1alpha1.ReasonMinInterval && requeststatus.StampTime(gate.EndsAt).After(c.Now())
+		waiting := gate != nil && gate.Reason == v1alpha1.ReasonMinInterval && requeststatus.ParseRFC3339(gate.EndsAt).After(c.Now())
 		if !waiting || !requeststatus.Flapping(restartRecord) {
 			continue
 		}

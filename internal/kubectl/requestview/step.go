@@ -35,7 +35,7 @@ func endsSoon(status *v1alpha1.KickRequestStatus) bool {
 	if changedAt == nil || status.Gate == nil || status.Gate.EndsAt == "" {
 		return false
 	}
-	return requeststatus.StampTime(status.Gate.EndsAt).Sub(changedAt.Time) <= maxRoutineDelay
+	return requeststatus.ParseRFC3339(status.Gate.EndsAt).Sub(changedAt.Time) <= maxRoutineDelay
 }
 
 // runsSmoothly reports whether a restart is in its first attempt, and is not slow. KICK records the progress only of a slow rollout.

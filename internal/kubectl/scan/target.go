@@ -32,7 +32,7 @@ func (t *Target) Restarted(status *v1alpha1.KickRequestStatus) bool {
 		return false
 	}
 	covered := len(requeststatus.Uncovered(status, freshness.Changes{t.source: t.changedAt})) == 0
-	includes := covered || requeststatus.StampTime(last.Stamp).After(t.changedAt)
+	includes := covered || requeststatus.ParseRFC3339(last.Stamp).After(t.changedAt)
 	inEffect := last.Stamp == t.Workload.Stamp() || status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseSucceeded
 	return includes && inEffect
 }

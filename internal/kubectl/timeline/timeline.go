@@ -289,7 +289,7 @@ func (l *Lane) addCompletion(status *v1alpha1.KickRequestStatus) {
 func (l *Lane) closeEndedItems(status *v1alpha1.KickRequestStatus) {
 	var ends []time.Time // of waits and rollouts
 	if restartRecord := status.CurrentRollout; restartRecord != nil {
-		ends = append(ends, requeststatus.StampTime(restartRecord.Stamp))
+		ends = append(ends, requeststatus.ParseRFC3339(restartRecord.Stamp))
 		if restartRecord.ReplacedAt != nil {
 			ends = append(ends, restartRecord.ReplacedAt.Time)
 		}
