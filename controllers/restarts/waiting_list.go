@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/sortutil"
 )
 
 // waitingList holds the workloads that only a concurrency limit blocks. Workloads with equal slot specs wait in one line, so that the cost
@@ -133,7 +134,7 @@ func (w *waitingList) pop(usage *gate.Usage) (key workload.Key, spec gate.SlotSp
 		x := a.first().key.Namespace
 		y := b.first().key.Namespace
 		fewerRunning := cmp.Compare(usage.InNamespace(x), usage.InNamespace(y))
-		return cmp.Or(fewerRunning, trueFirst(x != w.lastServed, y != w.lastServed), byUrgencyAndArrival(a, b))
+		return cmp.Or(fewerRunning, sortutil.TrueFirst(x != w.lastServed, y != w.lastServed), byUrgencyAndArrival(a, b))
 	})
 	key = chosen.first().key
 	w.lastServed = key.Namespace
@@ -162,10 +163,5 @@ func (w *waitingList) namespacesInTurn(usage *gate.Usage) (namespaces []string) 
 }
 
 func byUrgencyAndArrival(a, b *line) int {
-	return cmp.Or(trueFirst(a.spec.Urgent, b.spec.Urgent), cmp.Compare(a.first().arrival, b.first().arrival))
-}
-
-func trueFirst(a, b bool) int {
-	rank := map[bool]int{true: 0, false: 1}
-	return rank[a] - rank[b]
+	return cmp.Or(sortutil.TrueFirst(a.spec.Urgent, b.spec.Urgent), cmp.Compare(a.first().arrival, b.first().arrival))
 }

@@ -50,4 +50,5 @@
 //
 //	timeutil           Which of several times is the earliest or latest?
 //	textutil           How does a message stay short?
+//	sortutil           How do true and false sort?
 package core
