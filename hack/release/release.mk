@@ -1,6 +1,6 @@
 ##@ Release
 
-# CONTRIBUTING.md explains these variables. Without PLATFORMS a release is for all platforms.
+# RELEASING.md explains these variables. Without PLATFORMS a release is for all platforms.
 PLATFORMS ?=
 DIST := dist
 # An address counts only on the command line, so that neither a default nor a stray variable decides where a push goes.
