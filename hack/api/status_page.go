@@ -8,8 +8,9 @@ import (
 	"github.com/kick-dev/kick/hack/internal/markdown"
 )
 
-const statusIntro = `These fields under ~status~ are meant for you and your scripts. The other fields, and KickLedger objects, are
-internal. [Why does it wait?](reasons.md) explains the reasons in the conditions.
+const statusIntro = `These fields under ~status~ are meant for you and your scripts, and so are the two fields of ~currentRollout~ that
+[~spec.proceed~](api.md#proceed) names. The other fields, and KickLedger objects, are internal.
+[Why does it wait?](reasons.md) explains the reasons in the conditions.
 
 Ready, Reconciling and Stalled follow kstatus, so tools such as Flux can wait for KICK's objects. KICK departs from the usual status
 conventions in five ways: Reconciling and Stalled are also present when False, some messages count replicas, ~phase~ mirrors a condition, a
@@ -23,6 +24,7 @@ var (
 		"phase", "conditions", "latestObservedDependencyChange", "completedAt", "owner", "certificate",
 		"causes", "causes[].kind", "causes[].name", "causes[].keys", "causes[].changedAt",
 		"gate", "gate.reason", "gate.message", "gate.requeueAt", "gate.endsAt", "gate.overridable", "gate.policies", "gate.canary",
+		"gate.trial",
 		"history", "history[].startedAt", "history[].endedAt", "history[].result", "history[].failure", "history[].sources",
 		"history[].manual", "history[].waited", "history[].expiry", "history[].proceeded",
 	}
