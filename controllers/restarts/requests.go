@@ -113,10 +113,6 @@ func nameOf(key workload.Key) types.NamespacedName {
 	return types.NamespacedName{Namespace: key.Namespace, Name: request.Name(key.Kind, key.Name)}
 }
 
-func keyOf(object *v1alpha1.KickRequest) workload.Key {
-	return workload.Key{Namespace: object.Namespace, Kind: object.Spec.TargetRef.Kind, Name: object.Spec.TargetRef.Name}
-}
-
 // requestOf returns the request of a workload, nil for none. It removes a request of that name for any other target.
 func (c *Controller) requestOf(ctx context.Context, target *workload.Workload) (*v1alpha1.KickRequest, error) {
 	kickRequest, err := c.latestRequest(ctx, target.Key)
@@ -156,18 +152,18 @@ func (c *Controller) latestRequest(ctx context.Context, key workload.Key) (*v1al
 
 // rememberWrite remembers a request until the cache shows it. No decision is then based on a status that KICK itself has replaced.
 func (c *Controller) rememberWrite(ctx context.Context, object *v1alpha1.KickRequest) {
-	c.state.update(keyOf(object), func(state *workloadState) { state.writes.remember(object) })
-	_, _ = c.latestRequest(ctx, keyOf(object)) // This drops the copy if the watch was faster. No later event would.
+	c.state.update(workload.TargetOf(object), func(state *workloadState) { state.writes.remember(object) })
+	_, _ = c.latestRequest(ctx, workload.TargetOf(object)) // This drops the copy if the watch was faster. No later event would.
 }
 
 func (c *Controller) observeRequest(object client.Object, deleted bool) {
 	seen := object.(*v1alpha1.KickRequest)
-	c.state.update(keyOf(seen), func(state *workloadState) { state.writes.observe(seen, deleted) })
+	c.state.update(workload.TargetOf(seen), func(state *workloadState) { state.writes.observe(seen, deleted) })
 }
 
 // forgetWrite drops KICK's last write of a request.
 func (c *Controller) forgetWrite(object *v1alpha1.KickRequest) {
-	c.state.update(keyOf(object), func(state *workloadState) { state.writes.uncached = nil })
+	c.state.update(workload.TargetOf(object), func(state *workloadState) { state.writes.uncached = nil })
 }
 
 // forgetWriteIfGone follows a failed write. The watch may never report the deletion of a request that it has not shown. If the request
@@ -194,7 +190,7 @@ func (c *Controller) saveStatus(
 	ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus,
 ) (*v1alpha1.KickRequest, error) {
 	changed := &v1alpha1.KickRequest{ObjectMeta: *old.ObjectMeta.DeepCopy(), Spec: *old.Spec.DeepCopy(), Status: *status.DeepCopy()}
-	key := keyOf(old)
+	key := workload.TargetOf(old)
 	c.state.update(key, func(state *workloadState) { state.writes.beginStatusWrite() })
 	// An update is cheaper for the API server than a patch, which it applies to the text of the whole object.
 	err := c.Client.Status().Update(ctx, changed, client.FieldOwner(v1alpha1.FieldManager))
@@ -255,7 +251,7 @@ func (c *Controller) removeOrphan(ctx context.Context, key workload.Key) error {
 
 // discard removes a request once the API server confirms that its target does not exist. The cache alone could be lagging.
 func (c *Controller) discard(ctx context.Context, old *v1alpha1.KickRequest) error {
-	live, err := c.workloads.GetLive(ctx, keyOf(old))
+	live, err := c.workloads.GetLive(ctx, workload.TargetOf(old))
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 			watchFirst.observeRequest(requestAt(tc.shown), false)
 			watchFirst.rememberWrite(t.Context(), requestAt("7"))
 			for first, c := range map[string]*Controller{"response": responseFirst, "watch": watchFirst} {
-				if got := c.state.get(keyOf(requestAt("7"))).writes.uncached != nil; got != tc.want {
+				if got := c.state.get(workload.TargetOf(requestAt("7"))).writes.uncached != nil; got != tc.want {
 					t.Errorf("the %s comes first: remembered: %t, want %t", first, got, tc.want)
 				}
 			}
@@ -121,12 +121,12 @@ func TestAFailedWriteKeepsTheLastWriteWhileItsRequestExists(t *testing.T) {
 			c := &Controller{Config: Config{Client: live}, workloads: &workload.Client{Live: live}}
 			written := requestAt("7")
 			written.UID = "mine"
-			c.state.update(keyOf(written), func(state *workloadState) { state.writes.remember(written) })
+			c.state.update(workload.TargetOf(written), func(state *workloadState) { state.writes.remember(written) })
 
 			if _, err := c.saveStatus(t.Context(), written, v1alpha1.KickRequestStatus{}); err == nil {
 				t.Fatal("the write succeeds")
 			}
-			if kept := c.state.get(keyOf(written)).writes.uncached != nil; kept != tc.kept {
+			if kept := c.state.get(workload.TargetOf(written)).writes.uncached != nil; kept != tc.kept {
 				t.Errorf("kept: %t, want %t", kept, tc.kept)
 			}
 		})

@@ -86,7 +86,7 @@ func (f *requestFilter) matches(ctx context.Context, r *v1alpha1.KickRequest) bo
 	case f.source.Name != "" && !f.causedBySource(&r.Status):
 		return false
 	default:
-		return f.selector.Empty() || f.hasLabels(ctx, connection.TargetOf(r))
+		return f.selector.Empty() || f.hasLabels(ctx, workload.TargetOf(r))
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 
 func TestJSONHasStandardOutputToItself(t *testing.T) {
 	web := plugintest.Request("web", v1alpha1.PhaseSucceeded)
-	keys := []workload.Key{connection.TargetOf(web), {Namespace: "shop", Kind: v1alpha1.Deployment, Name: "without-request"}}
+	keys := []workload.Key{workload.TargetOf(web), {Namespace: "shop", Kind: v1alpha1.Deployment, Name: "without-request"}}
 	var out, stderr bytes.Buffer
 	s := plugintest.NewSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(web).Build(), time.Unix(0, 0), &out, &stderr)
 	progressSession(s, formatJSON).PrintLine("waiting")

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/restart"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
@@ -165,7 +164,7 @@ func requestRestarts(ctx context.Context, s *session.Session, options restartOpt
 	var keys []workload.Key
 	options.OnRequest = func(r *v1alpha1.KickRequest) {
 		requests = append(requests, *r)
-		keys = append(keys, connection.TargetOf(r))
+		keys = append(keys, workload.TargetOf(r))
 	}
 	run := restartWorkloads
 	if selection.NamesSourceOrPod(arguments) {

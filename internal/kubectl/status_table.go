@@ -16,7 +16,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/requestview"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -56,7 +55,7 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 		t.row("NAMESPACE", head...)
 	}
 	timeless := fmt.Sprint(r.UID, ptr.Deref(r.Status.LatestObservedDependencyChange, metav1.MicroTime{}), t.cells(r, time.Time{}))
-	if key := connection.TargetOf(r); t.shown[key] != timeless {
+	if key := workload.TargetOf(r); t.shown[key] != timeless {
 		t.shown[key] = timeless
 		t.row(r.Namespace, t.cells(r, now)...)
 	}

@@ -24,6 +24,11 @@ type Key struct {
 	Name      string
 }
 
+// TargetOf names the workload of a request.
+func TargetOf(request *v1alpha1.KickRequest) Key {
+	return Key{Namespace: request.Namespace, Kind: request.Spec.TargetRef.Kind, Name: request.Spec.TargetRef.Name}
+}
+
 // String is "namespace/Kind/name".
 func (k Key) String() string { return k.Namespace + "/" + string(k.Kind) + "/" + k.Name }
 

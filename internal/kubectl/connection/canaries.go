@@ -13,6 +13,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
 )
 
@@ -72,7 +73,7 @@ func (c *Cluster) findCanary(ctx context.Context, status *v1alpha1.KickRequestSt
 		return gate.CanaryUID != "" && other.Spec.TargetRef.UID == gate.CanaryUID
 	}
 	if i := slices.IndexFunc(visible, isCanary); i >= 0 {
-		return TargetOf(&visible[i]).ID().Qualified()
+		return workload.TargetOf(&visible[i]).ID().Qualified()
 	}
 	stored, _ := ledger.ReadTrials(ctx, c.Client, c.KickNamespace)
 	return canary.AwaitedBy(status, stored)

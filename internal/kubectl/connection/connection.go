@@ -114,8 +114,8 @@ func (c *Cluster) Workload(ctx context.Context, key workload.Key) (*workload.Wor
 	if missing := err == nil && target == nil; missing {
 		var r v1alpha1.KickRequest
 		name := client.ObjectKey{Namespace: key.Namespace, Name: request.Name(key.Kind, key.Name)}
-		if c.Client.Get(ctx, name, &r) == nil && TargetOf(&r) != key {
-			return c.Workload(ctx, TargetOf(&r))
+		if c.Client.Get(ctx, name, &r) == nil && workload.TargetOf(&r) != key {
+			return c.Workload(ctx, workload.TargetOf(&r))
 		}
 		err = fmt.Errorf("%s was not found in namespace %s", key.ID(), key.Namespace)
 	}

@@ -30,11 +30,6 @@ func NewRequest(target *workload.Workload) *v1alpha1.KickRequest {
 	}
 }
 
-// TargetOf names the workload of a request.
-func TargetOf(r *v1alpha1.KickRequest) workload.Key {
-	return workload.Key{Namespace: r.Namespace, Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name}
-}
-
 // Request returns the request of a workload, nil if there is none. It ignores the request of an earlier workload with the same name.
 func (c *Cluster) Request(ctx context.Context, target *workload.Workload) (*v1alpha1.KickRequest, error) {
 	existing := &v1alpha1.KickRequest{}

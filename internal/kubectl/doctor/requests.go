@@ -13,7 +13,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // maxReportedWorkloads limits the results of a check that reports one result for each workload.
@@ -41,7 +40,7 @@ func checkRequests(ctx context.Context, c *checker) {
 		}
 		needAttention++
 		if needAttention <= maxReportedWorkloads {
-			target := connection.TargetOf(request)
+			target := workload.TargetOf(request)
 			c.report(Warning, fmt.Sprintf("run kubectl kick explain %s -n %s", target.ID(), request.Namespace),
 				"%s, %s: %s", displayName(target), stalled.Reason, stalled.Message)
 		}
@@ -72,7 +71,7 @@ func checkFlapping(c *checker, requests []v1alpha1.KickRequest) {
 			c.report(Warning, "change the Secret or ConfigMap less often, label it kick.dev/ignore=true, "+
 				"or lower the policy's restart.minInterval",
 				"%s: KICK waits longer between restarts, because Secrets or ConfigMaps keep changing; they are written by %s",
-				displayName(connection.TargetOf(request)), restartRecord.StreakWriters)
+				displayName(workload.TargetOf(request)), restartRecord.StreakWriters)
 		}
 	}
 	if count > maxReportedWorkloads {

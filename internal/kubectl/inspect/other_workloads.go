@@ -16,7 +16,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/slot"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // checkConcurrency counts the restarts of other workloads, and says which limit is reached. Only the leader knows every slot, so the
@@ -84,7 +83,7 @@ func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alp
 	}
 	requests := map[workload.Key]*v1alpha1.KickRequest{}
 	for i := range list.Items {
-		requests[connection.TargetOf(&list.Items[i])] = &list.Items[i]
+		requests[workload.TargetOf(&list.Items[i])] = &list.Items[i]
 	}
 	if r.isPreview() {
 		r.previewRequests = requests

@@ -13,12 +13,11 @@ import (
 	"github.com/kick-dev/kick/internal/core/restartannotation"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // TargetName formats the workload of a request as kind/name.
-func TargetName(r *v1alpha1.KickRequest) string { return connection.TargetOf(r).ID().String() }
+func TargetName(r *v1alpha1.KickRequest) string { return workload.TargetOf(r).ID().String() }
 
 // StatusLine formats the phase of a request, with the reason and message of its Ready condition.
 func StatusLine(r *v1alpha1.KickRequest) string {

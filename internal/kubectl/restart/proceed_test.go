@@ -77,7 +77,7 @@ func TestProceedWarnsOfACanaryThatMayBeFailingOnTheChange(t *testing.T) {
 				Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return nil }, // Who am I?
 			}).Build()
 		var out strings.Builder
-		err := Proceed(t.Context(), plugintest.NewSession(cluster, time.Now(), &out, &out), connection.TargetOf(follower), false)
+		err := Proceed(t.Context(), plugintest.NewSession(cluster, time.Now(), &out, &out), workload.TargetOf(follower), false)
 		if err != nil || strings.Contains(out.String(), "deployment/canary may be failing on this change") != warns {
 			t.Errorf("with %d Pods: %v, %s", pods, err, &out)
 		}

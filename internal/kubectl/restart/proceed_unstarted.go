@@ -11,7 +11,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
@@ -21,7 +20,7 @@ func awaitsUnstarted(r *v1alpha1.KickRequest) bool { return canary.AwaitsUnstart
 // changes, and naming a follower only those that wait for the same changes.
 func (l requestList) unstartedGroupOf(follower *v1alpha1.KickRequest, named workload.Key) canaryGroup {
 	group := canaryGroup{unstarted: true, canary: l.first(func(r *v1alpha1.KickRequest) bool { return waitsForCanary(follower, r) })}
-	namesCanary := group.canary != nil && connection.TargetOf(group.canary) == named
+	namesCanary := group.canary != nil && workload.TargetOf(group.canary) == named
 	others := l.where(func(r *v1alpha1.KickRequest) bool {
 		switch {
 		case r == follower, !awaitsUnstarted(r):
@@ -39,7 +38,7 @@ func (l requestList) unstartedGroupOf(follower *v1alpha1.KickRequest, named work
 // warnIfFailing is silent only if the user can see that the canary is healthy. A deploy may have given the canary the change.
 func (g canaryGroup) warnIfFailing(ctx context.Context, s *session.Session, key workload.Key) {
 	if g.canary != nil {
-		if target, err := s.Workload(ctx, connection.TargetOf(g.canary)); err == nil && !target.RolloutState().Unsettled() {
+		if target, err := s.Workload(ctx, workload.TargetOf(g.canary)); err == nil && !target.RolloutState().Unsettled() {
 			return
 		}
 	}
@@ -83,7 +82,7 @@ func mayBlockUnseen(ctx context.Context, s *session.Session, r *v1alpha1.KickReq
 	if !r.Status.Phase.Terminal() {
 		return !requeststatus.Restarting(&r.Status)
 	}
-	target, err := s.Workload(ctx, connection.TargetOf(r))
+	target, err := s.Workload(ctx, workload.TargetOf(r))
 	return err == nil && !target.RolloutState().Available
 }
 
@@ -99,7 +98,7 @@ func (g canaryGroup) skipForUnseen(ctx context.Context, s *session.Session, key 
 // withPlaceholder adds a request without a name for a workload that has none. A canary that needs no restart loses its request, and its
 // followers in other namespaces know only its UID.
 func (l requestList) withPlaceholder(ctx context.Context, s *session.Session, key workload.Key) requestList {
-	if l.first(func(r *v1alpha1.KickRequest) bool { return connection.TargetOf(r) == key }) != nil {
+	if l.first(func(r *v1alpha1.KickRequest) bool { return workload.TargetOf(r) == key }) != nil {
 		return l
 	}
 	placeholder := placeholderFor(key)
