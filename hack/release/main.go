@@ -3,6 +3,9 @@
 // Then it reads the files back and checks them. With -publish it pushes the image and the chart of a release that it built before.
 //
 // It needs nothing but Go, Helm and cyclonedx-gomod, whose binaries it is given.
+//
+// It assembles the image itself instead of using ko, because ko cannot build an image from scratch (ko's issue 207). Without a base image,
+// `make install`, which runs this command, needs no registry to pull one from.
 package main
 
 import (
