@@ -345,8 +345,8 @@ kubeAPI:
 # Pod network and extras
 # ------------------------------------------------------------------------------------------------------------
 
-# Whether the Pods use the network of their nodes, for a control plane that cannot reach Pod addresses. Each
-# replica then needs its own node, with webhook.port, metrics.port and health.port free.
+# Whether the Pods use the network of their nodes, for a control plane that cannot reach Pod addresses. The
+# section On the host network in the chart's README lists the requirements.
 hostNetwork: false
 
 # DNS policy of the Pods; empty means ClusterFirst, or ClusterFirstWithHostNet with hostNetwork.

@@ -23,8 +23,8 @@ var (
 	requestStatus      = []string{
 		"phase", "conditions", "latestObservedDependencyChange", "completedAt", "owner", "certificate",
 		"causes", "causes[].kind", "causes[].name", "causes[].keys", "causes[].changedAt",
-		"gate", "gate.reason", "gate.message", "gate.requeueAt", "gate.endsAt", "gate.overridable", "gate.policies", "gate.canary",
-		"gate.trial",
+		"gate", "gate.reason", "gate.message", "gate.requeueAt", "gate.endsAt", "gate.overridable", "gate.policies",
+		"gate.canary", "gate.trial",
 		"history", "history[].startedAt", "history[].endedAt", "history[].result", "history[].failure", "history[].sources",
 		"history[].manual", "history[].waited", "history[].expiry", "history[].proceeded",
 	}
