@@ -1,5 +1,5 @@
 // Package trial decides what a canary has shown with a change. Only the canary's own reconcile asks, and stores the answer in the ledger.
-// docs/model.md lists the states, and what ends each.
+// README.md lists the states, and what ends each.
 package trial
 
 import (
