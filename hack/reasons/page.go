@@ -55,7 +55,7 @@ var sections = []section{
 	ofCondition(v1alpha1.ConditionScopeExclusive),
 	ofCondition(v1alpha1.ConditionScheduleCurrent),
 	ofCondition(v1alpha1.ConditionIntegrationsAvailable),
-	{place: "Notification", chapter: "Notifications", intro: "Restarts never wait for a notification."},
+	{place: "Notification", chapter: "Notifications"},
 }
 
 func page(entries []entry) *markdown.Page {
