@@ -12,9 +12,7 @@ const statusIntro = `These fields under ~status~ are meant for you and your scri
 [~spec.proceed~](api.md#proceed) names. The other fields, and KickLedger objects, are internal.
 [Why does it wait?](reasons.md) explains the reasons in the conditions.
 
-Ready, Reconciling and Stalled follow kstatus, so tools such as Flux can wait for KICK's objects. KICK departs from the usual status
-conventions in five ways: Reconciling and Stalled are also present when False, some messages count replicas, ~phase~ mirrors a condition, a
-reopened request gets no event, and some Warning events come without Stalled.`
+Ready, Reconciling and Stalled follow kstatus, so tools such as Flux can wait for KICK's objects.`
 
 // The status fields that are for users, in the order of the page.
 var (
