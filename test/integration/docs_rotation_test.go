@@ -55,7 +55,7 @@ var _ = Describe("The rotation guide", func() {
 	for done := 1; done <= len(commands); done++ {
 		It(fmt.Sprintf("can be started again from the top after command %d", done), func(ctx SpecContext) {
 			reader := newReader(ctx)
-			Expect(reader.DoQuickstart(ctx)).To(Succeed())
+			Expect(reader.CreateExample(ctx)).To(Succeed())
 			reader = asEditor(ctx, reader)
 			// The guide's commands forget this place.
 			forgotten := secret(reader.Namespace, "uri", "postgres://app:first-password@db")
@@ -90,11 +90,18 @@ var _ = Describe("The rotation guide", func() {
 		}, NodeTimeout(pollTimeout*4))
 	}
 
-	It("does not take the new password for the old one in a retry that has only the state file", func(ctx SpecContext) {
+	It("does not take the new password for the old one in a retry that has lost a file", func(ctx SpecContext) {
 		reader := newReader(ctx)
-		Expect(reader.DoQuickstart(ctx)).To(Succeed())
+		Expect(reader.CreateExample(ctx)).To(Succeed())
 		beforeWait := strings.Join(commands[:len(commands)-1], "\n")
-		Expect(reader.Type(ctx, beforeWait+"\nrm old.txt")).To(Succeed())
+		Expect(reader.Type(ctx, beforeWait)).To(Succeed())
+
+		By("keeping only old.txt")
+		Expect(reader.Type(ctx, "mv rotation.json saved.json\nrm new.txt\n"+commands[0])).To(Succeed())
+		Expect(os.ReadFile(filepath.Join(reader.Folder, "old.txt"))).To(BeEquivalentTo("first-password"))
+
+		By("keeping only the state file")
+		Expect(reader.Type(ctx, "mv saved.json rotation.json\nrm old.txt")).To(Succeed())
 		Expect(reader.Type(ctx, beforeWait)).To(MatchError(ContainSubstring("--old-value-file")))
 		Expect(reader.Type(ctx, "test ! -e old.txt")).To(Succeed())
 	}, NodeTimeout(pollTimeout*4))

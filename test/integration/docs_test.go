@@ -27,7 +27,7 @@ func newReader(ctx context.Context) manual.Reader {
 	return reader
 }
 
-// The pages whose containers have to run are in test/node.
+// The quickstart and the guides that continue it are in test/node, because their containers have to run.
 var _ = Describe("The manual", func() {
 	It("shows in the README what its commands do", func(ctx SpecContext) {
 		Expect(newReader(ctx).Follow(ctx, "README.md")).To(Succeed())
@@ -35,12 +35,9 @@ var _ = Describe("The manual", func() {
 
 	DescribeTable("shows in a guide what its commands do", func(ctx SpecContext, page string) {
 		reader := newReader(ctx)
-		Expect(reader.DoQuickstart(ctx)).To(Succeed())
+		Expect(reader.CreateExample(ctx)).To(Succeed())
 		Expect(reader.Follow(ctx, "docs/"+page)).To(Succeed())
 	},
-		Entry(nil, "selecting.md", NodeTimeout(pollTimeout)),
-		Entry(nil, "windows.md", NodeTimeout(pollTimeout)),
-		Entry(nil, "manual-restarts.md", NodeTimeout(pollTimeout*2)),
 		Entry(nil, "migration.md", NodeTimeout(pollTimeout)),
 		Entry(nil, "troubleshooting.md", NodeTimeout(pollTimeout)))
 

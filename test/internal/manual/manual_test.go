@@ -1,7 +1,10 @@
 package manual
 
 import (
+	"os"
+	"slices"
 	"testing"
+	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -33,6 +36,35 @@ func TestMissingLine(t *testing.T) {
 	} {
 		if got, _ := missingLine(c.sample, output); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestGuides(t *testing.T) {
+	checkout := fstest.MapFS{
+		"README.md": {Data: []byte("[a](docs/a.md)\n## Documentation\n[c](docs/c.md) [b](docs/b.md) [a](docs/a.md)\n")},
+		"docs/a.md": {Data: []byte("The examples continue the\n[quickstart](quickstart.md).")},
+		"docs/b.md": {Data: []byte("Restarts continue. See the [quickstart](quickstart.md).")},
+		"docs/c.md": {Data: []byte("This page continues [the first steps](quickstart.md#4-a-change).")},
+	}
+	if got, err := Guides(checkout); err != nil || !slices.Equal(got, []string{"docs/c.md", "docs/a.md"}) {
+		t.Errorf("got %v, %v; want c.md and then a.md", got, err)
+	}
+	checkout["docs/unlisted.md"] = checkout["docs/a.md"]
+	if _, err := Guides(checkout); err == nil {
+		t.Error("got no error for a guide that the README does not list")
+	}
+}
+
+// A new wording of its first sentences must not take a guide out of test/node.
+func TestTheGuidesOfTheManualAreFound(t *testing.T) {
+	guides, err := Guides(os.DirFS("../../.."))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"selecting", "windows", "canaries", "rotation", "manual-restarts"} {
+		if !slices.Contains(guides, "docs/"+name+".md") {
+			t.Errorf("%s.md is not among %v", name, guides)
 		}
 	}
 }

@@ -61,8 +61,8 @@ func (r Reader) Prepare() error {
 	return r.save("variables", "")
 }
 
-// DoQuickstart creates the example and its policy, with which the guides begin.
-func (r Reader) DoQuickstart(ctx context.Context) error {
+// CreateExample creates the quickstart's workloads and policy. It skips the quickstart's change and restarts.
+func (r Reader) CreateExample(ctx context.Context) error {
 	return r.Type(ctx, `kubectl apply -f docs/examples/shop.yaml
 kubectl rollout status deployment -n shop
 kubectl apply -f docs/examples/policy.yaml
@@ -76,11 +76,17 @@ func (r Reader) Follow(ctx context.Context, page string) error {
 	if err != nil {
 		return err
 	}
-	steps := Steps(r.own(string(text)))
+	return r.FollowPart(ctx, page, string(text))
+}
+
+// FollowPart is like Follow, for some of the text of a page.
+func (r Reader) FollowPart(ctx context.Context, page, text string) error {
+	steps := Steps(r.own(text))
 	if len(steps) == 0 {
 		return fmt.Errorf("%s has nothing to do", page)
 	}
 	for _, step := range steps {
+		var err error
 		switch {
 		case step.Manifest != "":
 			err = r.save("policy.yaml", step.Manifest)
