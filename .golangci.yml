@@ -56,6 +56,21 @@ linters:
           list-mode: strict
           allow:
           - $gostd
+        simulator:
+          files:
+          - "**/test/histories/simulator/*.go"
+          # The simulator may use KICK's API types and plain names, but none of its decisions. Of sourceref, forbidigo allows only Source.
+          list-mode: strict
+          allow:
+          - $gostd
+          - github.com/kick-dev/kick/api/v1alpha1$
+          - github.com/kick-dev/kick/internal/core/sourceref$
+          - github.com/kick-dev/kick/test/histories/judge$
+          - github.com/kick-dev/kick/test/internal/must$
+          - k8s.io/api/
+          - k8s.io/apimachinery/
+          - sigs.k8s.io/controller-runtime/pkg/client$
+          - sigs.k8s.io/yaml$
         core:
           files:
           - "**/internal/core/**/*.go"
@@ -190,6 +205,9 @@ linters:
       - pattern: ^fmt\.Print(f|ln)?$
         pkg: ^fmt$
         msg: "only commands write to standard output"
+      - pattern: ^sourceref\.\w+$
+        pkg: /internal/core/sourceref$
+        msg: "the simulator takes only the name Source from sourceref"
 
     exhaustive:
       default-signifies-exhaustive: true
@@ -268,6 +286,11 @@ linters:
     - path-except: ^internal/core/
       linters: [forbidigo]
       text: the core takes now
+    - path-except: ^test/histories/simulator/
+      linters: [forbidigo]
+      text: the simulator takes only
+    - linters: [forbidigo]
+      text: use of `(sourceref\.Source|Kind|Name)` forbidden
     - path: ^(cmd|hack|test)/
       linters: [forbidigo]
       text: only commands write

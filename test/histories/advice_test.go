@@ -84,7 +84,7 @@ var adviceAboutPoliciesAndSources = map[string]advice{
 		cause: func(s *scenario) { s.rotate("2") },
 		remedies: remedies{"create it under a new name": func(s *scenario) {
 			s.c.Immutable[simulator.Mail] = true
-			s.c.Write(simulator.Mail, s.c.Content(simulator.DB).Data)
+			s.c.Write(simulator.Mail, s.c.Data(simulator.DB))
 			s.c.Advance(2 * time.Second)
 			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = layoutWithMail })
 		}},

@@ -29,8 +29,8 @@ func TestAPausedReleaseIsRestartedForTheSourcesOfBothRevisions(t *testing.T) {
 	s.expectRestarts(2)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 	s.expectFresh()
-	if len(s.w.ActiveRevisions()) != 2 || s.w.Argo.Phase != simulator.PausedAtCanary {
-		t.Errorf("the release is %s, with %d revisions", s.w.Argo.Phase, len(s.w.ActiveRevisions()))
+	if s.w.RunningRevisions() != 2 || s.w.Argo.Phase != simulator.PausedAtCanary {
+		t.Errorf("the release is %s, with %d revisions", s.w.Argo.Phase, s.w.RunningRevisions())
 	}
 }
 

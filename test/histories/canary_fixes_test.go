@@ -108,7 +108,7 @@ func TestAFailureOutlivesTheChangesOfOtherKeys(t *testing.T) {
 	s.rotate("2" + string(simulator.Crashes))
 	for i := range 8 {
 		s.c.Advance(time.Hour)
-		s.c.Write(simulator.DB, map[string]string{"a": s.c.Content(simulator.DB).Data["a"], "b": fmt.Sprint(simulator.ContentMark, i)})
+		s.c.Write(simulator.DB, map[string]string{"a": s.c.Data(simulator.DB)["a"], "b": fmt.Sprint(simulator.ContentMark, i)})
 	}
 	s.c.Advance(time.Hour)
 	s.expectCanaryFailed(s.w)

@@ -12,7 +12,7 @@ import (
 )
 
 // The rollout of web never ends, and the cluster allows one at a time. So the other workload must not restart within the deadline.
-func TestADeniedPatchDoesNotCostARolloutItsPlace(t *testing.T) {
+func TestADeniedPatchDoesNotCostARolloutItsSlot(t *testing.T) {
 	denyFor := func(s *scenario, length time.Duration, cause func()) {
 		s.c.DeniesRestarts = true
 		cause()

@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
-// ending is a row of the table of endings in docs/model.md: a state of a request whose cause does not go away by itself.
+// ending is a row of the table of endings in judge/README.md: a state of a request whose cause does not go away by itself.
 type ending struct {
 	kind v1alpha1.WorkloadKind
 	// cause leads to the state, with a change of the Secret.

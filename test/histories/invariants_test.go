@@ -262,7 +262,7 @@ func TestOneChangeIsOneRestart(t *testing.T) {
 	}
 }
 
-// I7: the request shows no digest of a value. The model checks each patch, and the judge searches all output for values.
+// I7: the request shows no digest of a value. The simulator checks each patch, and the judge searches all output for values.
 func TestOnlyTheAnnotationIsWrittenAndNoValueLeaks(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		m := s.startLeader()

@@ -124,7 +124,7 @@ func TestAScanDoesNotWaitForKICKBeyondItsDeadline(t *testing.T) {
 	s.c.StartManager(time.Minute, 0)
 	s.c.Advance(time.Hour)
 	s.c.Annotate(simulator.DB, true)
-	ctx, cancel := context.WithTimeout(runner.QuietContext, time.Minute) // The model's clock stands still, so a wait would never end.
+	ctx, cancel := context.WithTimeout(runner.QuietContext, time.Minute) // The simulator's clock stands still, so a wait would never end.
 	defer cancel()
 	query := scan.Query{In: connection.SingleNamespace(s.w.Key.Namespace()), Source: simulator.DB, ReadDeadline: s.c.Now.Add(-time.Second)}
 	report, err := scan.RunAfterRead(ctx, s.c.PluginSession(io.Discard), query)

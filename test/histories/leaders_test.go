@@ -169,7 +169,7 @@ func TestALaggingLeaderDoesNotKeepCreatingTheRequestOfADeletedWorkload(t *testin
 	}
 }
 
-func TestADeployThatANewLeaderTakesForARestartEntitlesToNoPlace(t *testing.T) {
+func TestADeployThatANewLeaderTakesForARestartEntitlesToNoSlot(t *testing.T) {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.c.RestartLimit = 1
 	other := s.c.Create(v1alpha1.Deployment, "other", simulator.WorkloadSpec{Replicas: 3}, simulator.FastTiming)

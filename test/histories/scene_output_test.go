@@ -168,7 +168,7 @@ func TestEachScanOfARotationSaysWhereItStands(t *testing.T) {
 		}
 	}
 	expect("scan", "in a retry, restore the file")
-	must.Value(s, os.WriteFile("old.txt", []byte(s.c.Content(simulator.DB).Data[runner.PasswordKey]), 0o600))
+	must.Value(s, os.WriteFile("old.txt", []byte(s.c.Data(simulator.DB)[runner.PasswordKey]), 0o600))
 	expect("scan", "^This scan begins a new rotation.*\n.*USED BY\n.* and 15 more\n")
 	s.setScenePolicy(func(p *v1alpha1.ClusterKickPolicySpec) { p.Suspend = true })
 	s.rotate("2")

@@ -29,6 +29,7 @@ type Strategy struct {
 	Recreate, OnDelete, Ordered bool
 }
 
+// Strategies lists each kind of workload with each of its ways to update.
 var Strategies = []Strategy{
 	{Name: "Deployment", Kind: v1alpha1.Deployment},
 	{Name: "Deployment-Recreate", Kind: v1alpha1.Deployment, Recreate: true},
@@ -44,6 +45,7 @@ var Strategies = []Strategy{
 // delivery says who brings the value to the Pods.
 type delivery string
 
+// Who brings the value: KICK, a deploy, or a user who deletes the Pods.
 const (
 	byKICK            delivery = "KICK"
 	byKICKAsCanary    delivery = "canary"
@@ -54,6 +56,7 @@ const (
 
 type valueQuality string
 
+// What the new value does to the Pods.
 const (
 	GoodValue      valueQuality = "good"
 	BreaksEveryPod valueQuality = "breaks-all"
@@ -62,7 +65,12 @@ const (
 	ExitsLater valueQuality = "exits"
 )
 
-var defects = map[valueQuality]simulator.Defect{GoodValue: simulator.NoDefect, BreaksEveryPod: simulator.Crashes, BreaksOnePod: simulator.InOnePod + simulator.Crashes, ExitsLater: simulator.Exits}
+var defects = map[valueQuality]simulator.Defect{
+	GoodValue:      simulator.NoDefect,
+	BreaksEveryPod: simulator.Crashes,
+	BreaksOnePod:   simulator.InOnePod + simulator.Crashes,
+	ExitsLater:     simulator.Exits,
+}
 
 type disturbance string
 
@@ -98,6 +106,7 @@ const (
 	late       moment = "late"       // with the last new Pod, or during a canary's soak
 )
 
+// All returns the cells that make sense.
 func All() []Cell {
 	cells := []Cell{{}}
 	cells = vary(cells, func(c *Cell, s Strategy) { c.Strategy = s }, Strategies...)
@@ -121,7 +130,8 @@ func vary[T any](cells []Cell, set func(*Cell, T), choices ...T) (varied []Cell)
 }
 
 func (c Cell) makesSense() bool {
-	needsSeveralPods := c.Value == BreaksOnePod || slices.Contains([]disturbance{scalingDown, podAlwaysCrashes, nodesKeepChanging, NodesNeverSettle}, c.Disturbance)
+	needsSeveralPods := c.Value == BreaksOnePod ||
+		slices.Contains([]disturbance{scalingDown, podAlwaysCrashes, nodesKeepChanging, NodesNeverSettle}, c.Disturbance)
 	needsPolicy := c.Value == BreaksOnePod || c.Disturbance == manualRestart // Only a restart by KICK has to notice one broken Pod.
 	lastsIntoRestart := slices.Contains([]disturbance{nodeDies, nodesKeepChanging, probeFails}, c.Disturbance)
 	switch {

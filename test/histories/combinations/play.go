@@ -12,8 +12,8 @@ import (
 
 const (
 	// SoakTime is longer than the default rolloutDeadline, and so is lateInSoak.
-	lateInSoak = 16 * time.Minute
 	SoakTime   = 18 * time.Minute
+	lateInSoak = 16 * time.Minute
 	// PlayTime is more than a rollout with its soak and its deadline.
 	PlayTime = 40 * time.Minute
 	// LatestMoment is when a disturbance comes if the rollout does not get as far as its moment.
@@ -71,7 +71,7 @@ func NewPlay(c *runner.Cluster, cell Cell) *Play {
 	return p
 }
 
-// setPolicy has the default delays, which the model's API server does not fill in.
+// setPolicy has the default delays, which the simulator's API server does not fill in.
 func (p *Play) setPolicy(spec *v1alpha1.KickPolicySpec) {
 	spec.Discovery.Kinds = simulator.AllKinds
 	spec.Restart = v1alpha1.Restart{
@@ -106,6 +106,7 @@ func (p *Play) Begin(directory string) {
 	}
 }
 
+// Deliver stores a value, and lets the cell's delivery bring it to the Pods.
 func (p *Play) Deliver(value string) {
 	p.Guide.StoreValue(value)
 	switch p.Delivery {

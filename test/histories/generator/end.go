@@ -12,7 +12,7 @@ import (
 
 // end stops the faults and opens the gates. It writes no source that has good content, because a further change would hide a loss. Neither
 // does it touch an open policy, because that would hide a missing requeue. Only a history with a wreck does both.
-func (g *generator) end() {
+func (g *Generator) end() {
 	c := g.c
 	c.FailOneIn = 0
 	c.KubeletLag = 0
@@ -60,7 +60,7 @@ func (g *generator) end() {
 }
 
 // leaveOneManager leaves one healthy manager. It takes longer than any Job, any command of Helm and any failure of Flux.
-func (g *generator) leaveOneManager() {
+func (g *Generator) leaveOneManager() {
 	c := g.c
 	for range 2 { // Killed managers are replaced, and a manager may be killed at a write in that time.
 		c.Advance(time.Hour)
@@ -74,7 +74,7 @@ func (g *generator) leaveOneManager() {
 }
 
 // updateAwaitedCopy gives a copy new content if a request says that no canary is going to try the content that it has.
-func (g *generator) updateAwaitedCopy(w *simulator.Workload) {
+func (g *Generator) updateAwaitedCopy(w *simulator.Workload) {
 	r := g.c.Objects.Request(w.Key)
 	if r == nil {
 		return
@@ -85,7 +85,7 @@ func (g *generator) updateAwaitedCopy(w *simulator.Workload) {
 }
 
 // writesAtRest counts KICK's writes while nothing happens, and it reconciles everything repeatedly.
-func (g *generator) writesAtRest(leader *runner.Manager) int {
+func (g *Generator) writesAtRest(leader *runner.Manager) int {
 	reconcileAll := func(then time.Duration) {
 		for _, name := range g.c.SortedSources() {
 			leader.Changes.Add(runner.SourceKey(name))

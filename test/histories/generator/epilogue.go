@@ -19,7 +19,7 @@ import (
 // This file has what follows the end of a history. It shows that good work still gets through, whatever the history has left behind.
 
 // passCalmly lets time pass without a fault, and notes the periods in which the judge knows every gate.
-func (g *generator) passCalmly(length time.Duration) {
+func (g *Generator) passCalmly(length time.Duration) {
 	state := g.trace.All()
 	for range length / judge.MaxDelay {
 		calm := judge.Calm{From: g.c.Now, Before: state}
@@ -27,7 +27,9 @@ func (g *generator) passCalmly(length time.Duration) {
 		state = g.trace.All()
 		calm.After = state
 		canaryUnknown := g.twoLeaders && g.policy.Restart.Canary > 0
-		awaitsPromotion := slices.ContainsFunc(g.c.SortedWorkloads(), func(w *simulator.Workload) bool { return w.Argo.Phase != simulator.Released })
+		awaitsPromotion := slices.ContainsFunc(g.c.SortedWorkloads(), func(w *simulator.Workload) bool {
+			return w.Argo.Phase != simulator.Released
+		})
 		if len(g.c.Objects.All("KickPolicy")) == 0 && !canaryUnknown && !awaitsPromotion {
 			g.trace.Calms = append(g.trace.Calms, calm)
 		}
@@ -35,7 +37,7 @@ func (g *generator) passCalmly(length time.Duration) {
 }
 
 // finishRollouts gives the workloads the time to restart one after the other, and deletes the Pods that wait for a user.
-func (g *generator) finishRollouts(workloads []*simulator.Workload) {
+func (g *Generator) finishRollouts(workloads []*simulator.Workload) {
 	for range len(workloads) + 1 {
 		g.passCalmly(10 * time.Minute)
 		for _, w := range workloads {
@@ -47,7 +49,7 @@ func (g *generator) finishRollouts(workloads []*simulator.Workload) {
 }
 
 // openAllGates leaves only the concurrency limits, and some canaries.
-func (g *generator) openAllGates(canaries int32) {
+func (g *Generator) openAllGates(canaries int32) {
 	for _, in := range g.namespaces {
 		g.c.DeletePolicy(simulator.Qualified("own", in))
 	}
@@ -64,24 +66,25 @@ func (g *generator) openAllGates(canaries int32) {
 }
 
 // rotateAtRest replaces every value, while only the change itself can wake a workload.
-func (g *generator) rotateAtRest() {
+func (g *Generator) rotateAtRest() {
 	g.openAllGates(0)
 	g.rotateAll()
 	g.finishRollouts(g.c.SortedWorkloads())
 }
 
-func (g *generator) rotateAll() {
+func (g *Generator) rotateAll() {
 	for _, name := range g.c.SortedSources() {
 		g.writeCleanly(name, func(data map[string]string) { maps.Copy(data, g.newContent("a", "b", "c")) })
 	}
 }
 
 // rotateBeforeRepairs replaces every value under a canary policy, while workloads are still broken, paused or scaled to zero.
-func (g *generator) rotateBeforeRepairs() {
+func (g *Generator) rotateBeforeRepairs() {
 	workloads := g.c.SortedWorkloads()
 	g.openAllGates(1)
 	g.finishRollouts(workloads)
-	if g.wreckHasFailedWithTwoSources() { // It would go first again (docs/troubleshooting.md), unless a quiet period makes one change of all writes.
+	// Such a wreck would go first again (docs/troubleshooting.md), unless a quiet period makes one change of all writes.
+	if g.wreckHasFailedWithTwoSources() {
 		spec := g.policy
 		spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: simulator.DefaultQuiet}
 		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
@@ -91,12 +94,12 @@ func (g *generator) rotateBeforeRepairs() {
 	g.rotateAll()
 	change := judge.GoodChange{At: g.c.Now.Add(time.Nanosecond), Before: g.trace.All()}
 	g.finishRollouts(workloads)
-	g.finishRollouts(workloads) // A broken workload holds its place until its deadline.
+	g.finishRollouts(workloads) // A broken workload holds its slot until its deadline.
 	change.After = g.trace.All()
 	g.trace.GoodChanges = append(g.trace.GoodChanges, change)
 }
 
-func (g *generator) wreckHasFailedWithTwoSources() bool {
+func (g *Generator) wreckHasFailedWithTwoSources() bool {
 	sources := map[sourceref.Source]bool{}
 	for _, object := range g.c.Objects.All("KickLedger") {
 		for _, trial := range object.(*v1alpha1.KickLedger).Trials {
@@ -109,7 +112,7 @@ func (g *generator) wreckHasFailedWithTwoSources() bool {
 }
 
 // failCanaryAndProceed lets a canary fail for a reason of its own. A user may remove it, and then proceeds on one follower.
-func (g *generator) failCanaryAndProceed(t *rapid.T) {
+func (g *Generator) failCanaryAndProceed(t *rapid.T) {
 	c := g.c
 	g.openAllGates(1)
 	var canary *simulator.Workload
@@ -156,7 +159,7 @@ func (g *generator) failCanaryAndProceed(t *rapid.T) {
 }
 
 // deleteAllNamespaces checks that no ledger outlives the namespaces, with or without a leader during their deletion.
-func (g *generator) deleteAllNamespaces(t *rapid.T) {
+func (g *Generator) deleteAllNamespaces(t *rapid.T) {
 	c := g.c
 	withoutLeader := rapid.Bool().Draw(t, "no leader at the deletion")
 	if withoutLeader {
@@ -174,7 +177,7 @@ func (g *generator) deleteAllNamespaces(t *rapid.T) {
 }
 
 // skipUnstartedCanary fills the deleted namespaces again, with a labelled canary that never starts. A user proceeds on one follower.
-func (g *generator) skipUnstartedCanary(t *rapid.T, deleted []client.Object) {
+func (g *Generator) skipUnstartedCanary(t *rapid.T, deleted []client.Object) {
 	c := g.c
 	g.trace.OnPatch = nil // It would break the first workload that restarts.
 	for _, in := range deleted {
@@ -197,7 +200,8 @@ func (g *generator) skipUnstartedCanary(t *rapid.T, deleted []client.Object) {
 	var followers []*simulator.Workload
 	for _, in := range namespaces {
 		kind := oneOf(t, "kind", simulator.BuiltinKinds...)
-		followers = append(followers, c.Create(kind, simulator.Qualified("follower", in), simulator.WorkloadSpec{Replicas: 2}, simulator.FastTiming))
+		follower := c.Create(kind, simulator.Qualified("follower", in), simulator.WorkloadSpec{Replicas: 2}, simulator.FastTiming)
+		followers = append(followers, follower)
 	}
 	c.Advance(10 * time.Minute)
 
@@ -215,7 +219,7 @@ func (g *generator) skipUnstartedCanary(t *rapid.T, deleted []client.Object) {
 }
 
 // proceedOn makes the decision on one follower, and notes for the judge what becomes of all workloads but the canary.
-func (g *generator) proceedOn(follower *simulator.Workload, others []*simulator.Workload) {
+func (g *Generator) proceedOn(follower *simulator.Workload, others []*simulator.Workload) {
 	if g.c.Objects.Request(follower.Key).Status.Gate == nil {
 		g.c.Fatalf("%s has not waited for the canary", follower.Key)
 	}

@@ -23,8 +23,8 @@ import (
 // action draws an event. The event runs at once, or between two writes of a manager.
 type action func(*rapid.T) func()
 
-// generator draws a history. Each history has the common actions, and some of the features.
-type generator struct {
+// Generator draws a history. Each history has the common actions, and some of the features.
+type Generator struct {
 	c       *runner.Cluster
 	trace   *simulator.Tracer
 	hostile bool
@@ -54,13 +54,15 @@ type generator struct {
 	waits map[wait.Result]int
 }
 
-func New(t *rapid.T, hostile bool) *generator {
+// New draws a cluster with workloads, a policy and a running KICK. A hostile history also has hazards.
+func New(t *rapid.T, hostile bool) *Generator {
 	seed := rapid.Uint64().Draw(t, "order of work")
 	c := runner.New(t, seed)
-	g := &generator{
+	g := &Generator{
 		c: c, trace: c.Trace, hostile: hostile, waits: map[wait.Result]int{}, twoLeaders: oneIn(t, "two leaders", 7),
 		latency: millis(t, "latency", 0, 1, 40, 900, 4000), outage: millis(t, "outage", 0, 0, 1500, 20000),
-		namespaces: []string{simulator.Namespace, "team1"}[:oneOf(t, "namespaces", 1, 2)], kinds: oneOf(t, "kinds", simulator.BuiltinKinds, simulator.BuiltinKinds, simulator.AllKinds),
+		namespaces: []string{simulator.Namespace, "team1"}[:oneOf(t, "namespaces", 1, 2)],
+		kinds:      oneOf(t, "kinds", simulator.BuiltinKinds, simulator.BuiltinKinds, simulator.AllKinds),
 	}
 	g.extraDraws = rand.New(rand.NewPCG(seed, 1))
 	c.TTL = history.DefaultRequestTTL // An earlier expiry would wake a workload that KICK has forgotten.
@@ -93,7 +95,7 @@ func New(t *rapid.T, hostile bool) *generator {
 
 // Play draws the steps of the history, lets the faults end, and asks the judge. It returns the trace so far, and the number of rotations
 // by the result of their last command.
-func (g *generator) Play(t *rapid.T) (judge.Trace, map[wait.Result]int) {
+func (g *Generator) Play(t *rapid.T) (judge.Trace, map[wait.Result]int) {
 	t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
 		oneOf(t, "action", g.actions...)(t)()
 		g.c.Advance(millis(t, "pause", 1, 7, 90, 450, 1300, 2500, 7000, 20000, 45000))
@@ -107,7 +109,7 @@ func (g *generator) Play(t *rapid.T) (judge.Trace, map[wait.Result]int) {
 }
 
 // PlayAftermath deletes all namespaces after play. Some histories fill them again, and ask the judge once more.
-func (g *generator) PlayAftermath(t *rapid.T) {
+func (g *Generator) PlayAftermath(t *rapid.T) {
 	g.deleteAllNamespaces(t)
 	if oneIn(t, "a canary that never starts", 3) {
 		g.skipUnstartedCanary(t, g.namespaceObjects)
@@ -115,7 +117,7 @@ func (g *generator) PlayAftermath(t *rapid.T) {
 	}
 }
 
-func (g *generator) createWorkloads(t *rapid.T) {
+func (g *Generator) createWorkloads(t *rapid.T) {
 	c := g.c
 	for _, in := range g.namespaces {
 		c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in, Labels: map[string]string{"name": in}}})
@@ -126,7 +128,8 @@ func (g *generator) createWorkloads(t *rapid.T) {
 	c.Advance(time.Minute)
 	for _, in := range g.namespaces {
 		for i := range max(oneOf(t, "workloads", 1, 2, 3), 2/len(g.namespaces)) {
-			spec := simulator.WorkloadSpec{Replicas: oneOf[int32](t, "replicas", 1, 2, 3), ID: simulator.TemplateID{Layout: oneOf(t, "shape", 0, 1, 2, 3, 4, 5, 7)}}
+			spec := simulator.WorkloadSpec{Replicas: oneOf[int32](t, "replicas", 1, 2, 3)}
+			spec.ID.Layout = oneOf(t, "shape", 0, 1, 2, 3, 4, 5, 7)
 			if oneIn(t, "declares a source", 6) {
 				spec.ExtraSource = oneOf(t, "declared", simulator.AllSources...)
 			}
@@ -138,7 +141,7 @@ func (g *generator) createWorkloads(t *rapid.T) {
 	c.Advance(time.Hour)
 }
 
-// mayStandStill reports whether one Pod that is down blocks the rollout. KICK lets other namespaces use its place then, so a history with
+// mayStandStill reports whether one Pod that is down blocks the rollout. KICK lets other namespaces use its slot then, so a history with
 // such a workload has limits, but they are not promised.
 func mayStandStill(w *simulator.Workload) bool { return w.IsArgoRollout() || !w.Parallel }
 
@@ -152,7 +155,7 @@ func drawModerateTiming(t *rapid.T) simulator.Timing {
 	}
 }
 
-func (g *generator) commonActions() []action {
+func (g *Generator) commonActions() []action {
 	actions := []action{
 		g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.rotate, g.annotateSource, g.wait, g.wait, g.revoke,
 		g.deploy, g.scale, g.deletePod, g.crash, g.hang, g.togglePause, g.askForRestart, g.undoRestart, g.dropRequest, g.stopFailed,
@@ -168,25 +171,25 @@ func (g *generator) commonActions() []action {
 	return actions
 }
 
-func (g *generator) addAction(weight int, added action) {
+func (g *Generator) addAction(weight int, added action) {
 	g.actions = append(g.actions, slices.Repeat([]action{added}, weight)...)
 }
 
-func (g *generator) source(t *rapid.T) sourceref.Source {
+func (g *Generator) source(t *rapid.T) sourceref.Source {
 	return oneOf(t, "source", g.c.SortedSources()...)
 }
 
-func (g *generator) workload(t *rapid.T) *simulator.Workload {
+func (g *Generator) workload(t *rapid.T) *simulator.Workload {
 	return oneOf(t, "workload", g.c.SortedWorkloads()...)
 }
 
-func (g *generator) wait(t *rapid.T) func() {
+func (g *Generator) wait(t *rapid.T) func() {
 	seconds := oneOf(t, "seconds", 1, 10, 10, 35, 35, 65, 65, 130, 130, 1000)
 	return func() { g.c.Advance(time.Duration(seconds) * time.Second) }
 }
 
 // newContent returns content that no source has had before. No value is a part of another.
-func (g *generator) newContent(keys ...string) map[string]string {
+func (g *Generator) newContent(keys ...string) map[string]string {
 	data := map[string]string{}
 	for _, key := range keys {
 		g.valueCount++

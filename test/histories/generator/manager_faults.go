@@ -8,13 +8,13 @@ import (
 
 // This file has what goes wrong with the managers.
 
-func (g *generator) startManager(t *rapid.T) func() {
+func (g *Generator) startManager(t *rapid.T) func() {
 	skew := millis(t, "skew", 0, 0, 0, 0, 301, -301, 1703, -1703, 2707, -2707, 3600123, -3600123, 86400123)
 	return func() { g.c.StartManager(g.latency, skew) }
 }
 
 // replaceManager kills a manager now or before one of its next writes. Its successor comes before the API server forgets old versions.
-func (g *generator) replaceManager(t *rapid.T) func() {
+func (g *Generator) replaceManager(t *rapid.T) func() {
 	writes := rapid.IntRange(0, 4).Draw(t, "writes")
 	down := millis(t, "down", 0, 3000, 45000)
 	start := g.startManager(t)
@@ -33,7 +33,7 @@ func (g *generator) replaceManager(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) toggleSecondLeader(t *rapid.T) func() {
+func (g *Generator) toggleSecondLeader(t *rapid.T) func() {
 	start := g.startManager(t)
 	return func() {
 		if len(g.c.Managers) > 1 {
@@ -44,7 +44,7 @@ func (g *generator) toggleSecondLeader(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) slowCall(t *rapid.T) func() {
+func (g *Generator) slowCall(t *rapid.T) func() {
 	writes := rapid.IntRange(1, 4).Draw(t, "writes")
 	return func() {
 		for _, leader := range g.c.Managers {
@@ -53,7 +53,7 @@ func (g *generator) slowCall(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) breakWatches(*rapid.T) func() {
+func (g *Generator) breakWatches(*rapid.T) func() {
 	return func() {
 		for _, leader := range g.c.Managers {
 			leader.BreakWatches(g.outage)
@@ -61,7 +61,7 @@ func (g *generator) breakWatches(*rapid.T) func() {
 	}
 }
 
-func (g *generator) denyRestarts(t *rapid.T) func() {
+func (g *Generator) denyRestarts(t *rapid.T) func() {
 	denies := oneIn(t, "deny", 6)
 	return func() { g.c.DeniesRestarts = denies }
 }

@@ -7,9 +7,9 @@ import (
 )
 
 // addNodeEvents lets nodes die and join. An autoscaler or a person ends each trouble within the hour.
-func (g *generator) addNodeEvents(*rapid.T) { g.actions = append(g.actions, g.loseNode, g.joinNode) }
+func (g *Generator) addNodeEvents(*rapid.T) { g.actions = append(g.actions, g.loseNode, g.joinNode) }
 
-func (g *generator) loseNode(t *rapid.T) func() {
+func (g *Generator) loseNode(t *rapid.T) func() {
 	length := millis(t, "down for", 20000, 200000, 400000, 2000000)
 	return g.onContainer(t, func(p *simulator.Pod, _ *simulator.Container) {
 		if !p.OnLostNode() {
@@ -19,7 +19,7 @@ func (g *generator) loseNode(t *rapid.T) func() {
 	})
 }
 
-func (g *generator) joinNode(t *rapid.T) func() {
+func (g *Generator) joinNode(t *rapid.T) func() {
 	length := millis(t, "full for", 0, 0, 100000, 2000000)
 	return func() {
 		for _, w := range g.c.SortedWorkloads() {

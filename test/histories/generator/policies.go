@@ -14,7 +14,7 @@ import (
 )
 
 // drawFixedSettings draws what the cluster policy follows.
-func (g *generator) drawFixedSettings(t *rapid.T) {
+func (g *Generator) drawFixedSettings(t *rapid.T) {
 	g.fixed = v1alpha1.ClusterKickPolicySpec{
 		Discovery: &v1alpha1.Discovery{Kinds: g.kinds, Granularity: oneOf(t, "granularity", "", "", v1alpha1.GranularityKey)},
 		Adoption:  oneOf(t, "adoption", "", "", v1alpha1.AdoptionTrust),
@@ -23,7 +23,7 @@ func (g *generator) drawFixedSettings(t *rapid.T) {
 }
 
 // drawLimits gives the cluster or its policy a limit below the number of workloads, if the judge can check it, and otherwise sometimes.
-func (g *generator) drawLimits(t *rapid.T) {
+func (g *Generator) drawLimits(t *rapid.T) {
 	workloads := g.c.SortedWorkloads()
 	promised := !g.twoLeaders && !slices.ContainsFunc(workloads, mayStandStill)
 	limit := 1 + drawIndex(t, "limit", len(workloads)-1)
@@ -47,14 +47,14 @@ func (g *generator) drawLimits(t *rapid.T) {
 const halfHourZone, openMinutes = "Asia/Kolkata", 20
 
 // writePolicy writes the cluster policy. Its delays are often the defaults.
-func (g *generator) writePolicy(t *rapid.T) func() {
+func (g *Generator) writePolicy(t *rapid.T) func() {
 	spec := g.fixed
 	noted := judge.Policy{Suspended: oneIn(t, "suspend", 6), Soak: 15 * time.Second}
 	noted.DryRun = !g.tenants && oneIn(t, "dry run", 12) // An active KickPolicy outranks a dry run.
 	spec.Suspend = noted.Suspended
 	spec.DryRun = noted.DryRun
 	spec.Restart.CanarySoak = &v1alpha1.Duration{Duration: noted.Soak}
-	if oneIn(t, "default delays", 2) { // The model's API server applies no defaults.
+	if oneIn(t, "default delays", 2) { // The simulator's API server applies no defaults.
 		spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 5 * time.Second}
 		spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
 		spec.Restart.MinInterval = &v1alpha1.Duration{Duration: 30 * time.Second}
@@ -74,7 +74,7 @@ func (g *generator) writePolicy(t *rapid.T) func() {
 	return func() { g.applyPolicy(spec, noted) }
 }
 
-func (g *generator) applyPolicy(spec v1alpha1.ClusterKickPolicySpec, noted judge.Policy) {
+func (g *Generator) applyPolicy(spec v1alpha1.ClusterKickPolicySpec, noted judge.Policy) {
 	noted.At = g.c.Now
 	if spec.Restart.CanaryNamespaces != nil {
 		noted.CanaryCopy = simulator.DB.String()
@@ -85,7 +85,7 @@ func (g *generator) applyPolicy(spec v1alpha1.ClusterKickPolicySpec, noted judge
 }
 
 // writeTenantPolicy writes or deletes the KickPolicy of a namespace. The judge is not told, because it cannot loosen the cluster policy.
-func (g *generator) writeTenantPolicy(t *rapid.T) func() {
+func (g *Generator) writeTenantPolicy(t *rapid.T) func() {
 	name := simulator.Qualified("own", oneOf(t, "namespace", g.namespaces...))
 	deletes := oneIn(t, "deletes", 4)
 	spec := v1alpha1.KickPolicySpec{Suspend: oneIn(t, "suspend", 4), DryRun: oneIn(t, "dry run", 4)}

@@ -50,14 +50,14 @@ type rotationPlan struct {
 type drawnRotation struct {
 	*runner.Rotation
 	plan         rotationPlan
-	g            *generator
+	g            *Generator
 	startManager func()
 	// lastEventAt is the time of the last thing that is planned.
 	lastEventAt time.Time
 }
 
 // revoke rotates the password and runs a strict wait.
-func (g *generator) revoke(t *rapid.T) func() {
+func (g *Generator) revoke(t *rapid.T) func() {
 	w := g.workload(t)
 	plan := g.drawRotation(t, w.Key.Namespace())
 	r := &drawnRotation{plan: plan, g: g, startManager: g.startManager(t)}
@@ -84,7 +84,7 @@ func (r *drawnRotation) perform(w *simulator.Workload) wait.Result {
 	return r.WaitForSource(runner.WaitTimeout)
 }
 
-func (g *generator) drawRotation(t *rapid.T, in string) rotationPlan {
+func (g *Generator) drawRotation(t *rapid.T, in string) rotationPlan {
 	plan := rotationPlan{
 		namespaces: oneOf(t, "namespaces", []string{in}, []string{in}, g.namespaces), form: oneOf(t, "form", waitForms...),
 		editor: oneIn(t, "role edit", 2), mishapLasts: millis(t, "mishap lasts", 1100, 1500, 9000, 40000),

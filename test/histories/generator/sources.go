@@ -13,7 +13,7 @@ import (
 // This file has what users and their tools do to sources.
 
 // writeCleanly writes new values in a second of their own, so that the write has a timestamp.
-func (g *generator) writeCleanly(name sourceref.Source, edit func(map[string]string)) {
+func (g *Generator) writeCleanly(name sourceref.Source, edit func(map[string]string)) {
 	g.c.Advance(max(0, g.c.ChangedAt(name).Truncate(time.Second).Add(time.Second).Sub(g.c.Now)))
 	if current := g.c.Sources[name]; current != nil && !g.c.Second().After(current.Written()) {
 		g.c.Advance(time.Second)
@@ -24,7 +24,7 @@ func (g *generator) writeCleanly(name sourceref.Source, edit func(map[string]str
 }
 
 // rotate changes one key. The value may be bad, or the write may drop another key, until the next rotation of the source.
-func (g *generator) rotate(t *rapid.T) func() {
+func (g *Generator) rotate(t *rapid.T) func() {
 	name := g.source(t)
 	key := oneOf(t, "key", "a", "b", "c")
 	flaw := simulator.NoDefect
@@ -46,7 +46,7 @@ func (g *generator) rotate(t *rapid.T) func() {
 }
 
 // repair replaces bad and missing values by new ones.
-func (g *generator) repair(data map[string]string) {
+func (g *Generator) repair(data map[string]string) {
 	for _, key := range []string{"a", "b", "c"} {
 		if data[key] == "" || simulator.HasDefect(map[string]string{key: data[key]}) {
 			maps.Copy(data, g.newContent(key))
@@ -55,7 +55,7 @@ func (g *generator) repair(data map[string]string) {
 }
 
 // injectHazard makes a write that may leave no timestamp, or that a container may see before KICK does.
-func (g *generator) injectHazard(t *rapid.T) func() {
+func (g *Generator) injectHazard(t *rapid.T) func() {
 	name := g.source(t)
 	how := oneOf(t, "hazard", "revert", "remove a key", "recreate", "any time")
 	return func() {
@@ -75,7 +75,7 @@ func (g *generator) injectHazard(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) annotateSource(t *rapid.T) func() {
+func (g *Generator) annotateSource(t *rapid.T) func() {
 	name := g.source(t)
 	byOwner := rapid.Bool().Draw(t, "by the owner")
 	return func() {

@@ -14,7 +14,7 @@ import (
 // This file has what users and their tools do to workloads, Pods and requests.
 
 // deploy applies a new image, which may not exist.
-func (g *generator) deploy(t *rapid.T) func() {
+func (g *Generator) deploy(t *rapid.T) func() {
 	w := g.workload(t)
 	missing := oneIn(t, "image is missing", 15)
 	return func() {
@@ -25,7 +25,7 @@ func (g *generator) deploy(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) deployBetweenWrites(t *rapid.T) func() {
+func (g *Generator) deployBetweenWrites(t *rapid.T) func() {
 	writes := rapid.IntRange(1, 3).Draw(t, "writes")
 	event := oneOf(t, "event", g.deploy, g.togglePause, g.scale)(t)
 	return func() {
@@ -35,13 +35,13 @@ func (g *generator) deployBetweenWrites(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) promoteOrAbort(t *rapid.T) func() {
+func (g *Generator) promoteOrAbort(t *rapid.T) func() {
 	w := g.workload(t)
 	next := oneOf(t, "release", simulator.Promoted, simulator.Promoted, simulator.Aborted)
 	return func() { w.SetReleasePhase(next) }
 }
 
-func (g *generator) scale(t *rapid.T) func() {
+func (g *Generator) scale(t *rapid.T) func() {
 	w := g.workload(t)
 	replicas := oneOf[int32](t, "replicas", 1, 2, 3)
 	return func() { w.UpdateSpec(func(s *simulator.WorkloadSpec) { s.Replicas = max(replicas, s.Partition+1) }) }
@@ -49,9 +49,10 @@ func (g *generator) scale(t *rapid.T) func() {
 
 // rotateAndScale writes a value that may break one Pod of each workload. An autoscaler adds Pods during the next rollout of each workload,
 // during its soak, or when it is stuck.
-func (g *generator) rotateAndScale(t *rapid.T) func() {
-	name := oneOf(t, "source", g.workload(t).Uses().Sources()...)
-	flaw := oneOf(t, "flaw", simulator.NoDefect, simulator.InOnePod+simulator.Crashes, simulator.InOnePod+simulator.Exits, simulator.InOnePod+simulator.StaysNotReady)
+func (g *Generator) rotateAndScale(t *rapid.T) func() {
+	name := oneOf(t, "source", g.workload(t).Sources()...)
+	flaw := oneOf(t, "flaw", simulator.NoDefect,
+		simulator.InOnePod+simulator.Crashes, simulator.InOnePod+simulator.Exits, simulator.InOnePod+simulator.StaysNotReady)
 	delay := millis(t, "scale after", 500, 5000, 14000, 40000, 100000, 200000, 300000)
 	added := oneOf[int32](t, "added Pods", 1, 3)
 	return func() {
@@ -69,13 +70,13 @@ func (g *generator) rotateAndScale(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) togglePause(t *rapid.T) func() {
+func (g *Generator) togglePause(t *rapid.T) func() {
 	w := g.workload(t)
 	pauses := oneIn(t, "pauses", 3) && w.Key.Kind == v1alpha1.Deployment
 	return func() { w.UpdateSpec(func(s *simulator.WorkloadSpec) { s.Paused = pauses }) }
 }
 
-func (g *generator) undoRestart(t *rapid.T) func() {
+func (g *Generator) undoRestart(t *rapid.T) func() {
 	w := g.workload(t)
 	rarely := oneIn(t, "undo", 3)
 	return func() {
@@ -86,7 +87,7 @@ func (g *generator) undoRestart(t *rapid.T) func() {
 }
 
 // applyOldPlan is Terraform, which plans now and applies later. It scales the workload, and writes back the stamp that it saw.
-func (g *generator) applyOldPlan(t *rapid.T) func() {
+func (g *Generator) applyOldPlan(t *rapid.T) func() {
 	w := g.workload(t)
 	delay := millis(t, "apply after", 3000, 20000, 50000, 100000)
 	return func() {
@@ -100,7 +101,7 @@ func (g *generator) applyOldPlan(t *rapid.T) func() {
 }
 
 // exhaustNodes lets the new Pods of a workload wait for an autoscaler, for the next minute.
-func (g *generator) exhaustNodes(t *rapid.T) func() {
+func (g *Generator) exhaustNodes(t *rapid.T) func() {
 	w := g.workload(t)
 	wait := millis(t, "wait for a node", 70000, 150000)
 	return func() {
@@ -111,16 +112,16 @@ func (g *generator) exhaustNodes(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) deletePod(t *rapid.T) func() {
+func (g *Generator) deletePod(t *rapid.T) func() {
 	return g.onContainer(t, func(p *simulator.Pod, _ *simulator.Container) { p.Evict() })
 }
 
-func (g *generator) crash(t *rapid.T) func() { return g.onContainer(t, (*simulator.Pod).Crash) }
+func (g *Generator) crash(t *rapid.T) func() { return g.onContainer(t, (*simulator.Pod).Crash) }
 
-func (g *generator) hang(t *rapid.T) func() { return g.onContainer(t, (*simulator.Pod).Hang) }
+func (g *Generator) hang(t *rapid.T) func() { return g.onContainer(t, (*simulator.Pod).Hang) }
 
 // onContainer applies a fault to one container.
-func (g *generator) onContainer(t *rapid.T, fault func(*simulator.Pod, *simulator.Container)) func() {
+func (g *Generator) onContainer(t *rapid.T, fault func(*simulator.Pod, *simulator.Container)) func() {
 	w := g.workload(t)
 	i := rapid.IntRange(0, 2).Draw(t, "Pod")
 	j := rapid.IntRange(0, 1).Draw(t, "container")
@@ -131,10 +132,10 @@ func (g *generator) onContainer(t *rapid.T, fault func(*simulator.Pod, *simulato
 	}
 }
 
-func (g *generator) followAdvice(t *rapid.T) func() { return g.workload(t).FollowAdvice }
+func (g *Generator) followAdvice(t *rapid.T) func() { return g.workload(t).FollowAdvice }
 
 // askForRestart asks for a manual restart. It has an override only where the cluster policy does not yield to one.
-func (g *generator) askForRestart(t *rapid.T) func() {
+func (g *Generator) askForRestart(t *rapid.T) func() {
 	w := g.workload(t)
 	if oneIn(t, "redirected", 4) {
 		return func() { g.c.Redirect(w) }
@@ -145,10 +146,10 @@ func (g *generator) askForRestart(t *rapid.T) func() {
 	}
 }
 
-func (g *generator) dropRequest(t *rapid.T) func() { return g.workload(t).DeleteRequest }
+func (g *Generator) dropRequest(t *rapid.T) func() { return g.workload(t).DeleteRequest }
 
 // stopFailed scales a workload whose restart has failed to zero, and deletes its request. A later action may scale it up again.
-func (g *generator) stopFailed(t *rapid.T) func() {
+func (g *Generator) stopFailed(t *rapid.T) func() {
 	w := g.workload(t)
 	return func() {
 		if r := g.c.Objects.Request(w.Key); r != nil && r.Status.Phase == v1alpha1.PhaseFailed {

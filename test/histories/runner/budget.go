@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 )
 
-// In serves the PodDisruptionBudget of the model, if there is one. The budget selects all Pods and lets one be unavailable.
+// In serves the PodDisruptionBudget of the simulator, if there is one. The budget selects all Pods and lets one be unavailable.
 func (c *Cluster) In(context.Context, string) ([]disruption.Budget, error) {
 	if !c.HasPDB {
 		return nil, nil

@@ -37,7 +37,7 @@ func (c workloadCache) List(_ context.Context, namespace, term string) (found []
 	return found, nil
 }
 
-// argoRolloutCache serves the Rollouts from the cache of a manager. No Rollout of the model refers to a Deployment.
+// argoRolloutCache serves the Rollouts from the cache of a manager. No Rollout of the simulator refers to a Deployment.
 type argoRolloutCache struct{ cache simulator.Store }
 
 func (c argoRolloutCache) Get(_ context.Context, key workloads.Key) (*workloads.Rollout, error) {

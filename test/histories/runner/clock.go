@@ -9,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/test/internal/must"
 )
 
-// virtualClock shows the time of the model. Its timers panic, except AfterFunc: the controllers wait in their queues only.
+// virtualClock shows the time of the simulator. Its timers panic, except AfterFunc: the controllers wait in their queues only.
 type virtualClock struct {
 	clock.Clock
 	now   func() time.Time
@@ -36,7 +36,7 @@ func (t *virtualTimer) Stop() bool {
 	return true
 }
 
-// Now has nanoseconds, as a real clock does. They stay below the microsecond, which is the step of the model.
+// Now has nanoseconds, as a real clock does. They stay below the microsecond, which is the step of the simulator.
 func (v virtualClock) Now() time.Time {
 	now := v.now().Truncate(time.Microsecond)
 	return now.Add(time.Duration(now.Unix() % 1000))

@@ -33,7 +33,7 @@ type Cluster struct {
 	// sourcesWebhook returns the handler that answers the plugin.
 	sourcesWebhook func() admission.Handler
 
-	// withoutSecrets is true while KICK is installed with FollowSecrets: false.
+	// withoutSecrets is true while KICK is installed with followSecrets: false.
 	withoutSecrets bool
 	// RestartLimit is how many workloads of the cluster may restart at the same time, zero for any number.
 	RestartLimit int
@@ -44,7 +44,7 @@ type Cluster struct {
 
 	callFaults
 
-	// Writes counts KICK's writes. events holds the reason of each of its events, and warnings those of the type Warning.
+	// Writes counts KICK's writes. Events holds the reason of each of its events, and Warnings those of the type Warning.
 	Writes           int
 	Events, Warnings []string
 }
@@ -60,7 +60,7 @@ func New(t simulator.Reporter, seed uint64) *Cluster {
 	return c
 }
 
-// FollowSecrets upgrades KICK with another value of FollowSecrets.
+// FollowSecrets upgrades KICK with another value of followSecrets.
 func (c *Cluster) FollowSecrets(follow bool) {
 	for _, m := range slices.Clone(c.Managers) {
 		m.Stop()
@@ -71,6 +71,8 @@ func (c *Cluster) FollowSecrets(follow bool) {
 }
 
 // Eventf implements events.EventRecorder.
+//
+//nolint:revive // The interface has that many arguments.
 func (c *Cluster) Eventf(_, _ runtime.Object, kind, reason, _, note string, args ...any) {
 	c.Events = append(c.Events, reason)
 	if kind == corev1.EventTypeWarning {
@@ -96,7 +98,7 @@ func (c *Cluster) ExpectLedgers(namespaces ...string) {
 	}
 }
 
-// SourceKey returns KICK's name for a source of the model.
+// SourceKey returns KICK's name for a source of the simulator.
 func SourceKey(name sourceref.Source) sources.Key {
 	local, in := simulator.Split(name.Name)
 	return sources.Key{Namespace: in, Source: sourceref.Source{Kind: name.Kind, Name: local}}

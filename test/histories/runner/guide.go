@@ -21,6 +21,8 @@ import (
 	"github.com/kick-dev/kick/test/internal/must"
 )
 
+var firstNamespace = connection.SingleNamespace(simulator.Namespace)
+
 // Guide is a user who rotates the Secret db with the pipeline of docs/rotation.md, one command at a time.
 type Guide struct {
 	*Rotation
@@ -31,14 +33,14 @@ type Guide struct {
 // StartGuide runs the first command of the pipeline, which writes its state file into a directory.
 func (c *Cluster) StartGuide(directory string) *Guide {
 	c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: simulator.Namespace}})
-	old := c.Content(simulator.DB).Data[PasswordKey]
+	old := c.Data(simulator.DB)[PasswordKey]
 	g := &Guide{Rotation: &Rotation{
 		Cluster: c, Namespaces: []string{simulator.Namespace}, Form: PrintedPipeline,
 		OldValue: old, OldValueFile: old, StateFile: filepath.Join(directory, "rotation.json"),
 	}}
 	options := g.options()
 	options.Expected = nil
-	report, err := wait.Prepare(QuietContext, c.PluginSession(&g.Output), scan.Query{In: connection.SingleNamespace(simulator.Namespace)}, options)
+	report, err := wait.Prepare(QuietContext, c.PluginSession(&g.Output), scan.Query{In: firstNamespace}, options)
 	if err != nil {
 		c.Fatalf("the scan fails: %v", err)
 	}
@@ -69,7 +71,7 @@ func (g *Guide) MayRevokeWithin(timeout time.Duration) bool {
 		return true
 	}
 	g.Output.Reset()
-	err := wait.ForSource(ctx, g.Cluster.PluginSession(&g.Output), scan.Query{In: connection.SingleNamespace(simulator.Namespace), Source: simulator.DB}, options)
+	err := wait.ForSource(ctx, g.Cluster.PluginSession(&g.Output), scan.Query{In: firstNamespace, Source: simulator.DB}, options)
 	g.Cluster.Logf("the wait ends: %s%v", g.Output.String(), err)
 	t := g.Cluster.Trace
 	t.Printed(g.Output.String())
@@ -83,7 +85,7 @@ func (g *Guide) MayRevokeWithin(timeout time.Duration) bool {
 func (g *Guide) WaitStrictlyFor(w *simulator.Workload) wait.Result {
 	return g.Run(time.Minute, func(ctx context.Context, s *session.Session, options wait.Options) error {
 		options.Strict = true
-		return wait.ForWorkloads(ctx, s, []workloads.Key{QueueKey(w.Key)}, connection.SingleNamespace(simulator.Namespace), options)
+		return wait.ForWorkloads(ctx, s, []workloads.Key{QueueKey(w.Key)}, firstNamespace, options)
 	})
 }
 
@@ -92,6 +94,6 @@ func (g *Guide) ScanAgainFor(oldValue string) error {
 	g.OldValueFile = oldValue
 	options := g.options()
 	options.Expected = nil
-	_, err := wait.Prepare(QuietContext, g.Cluster.PluginSession(io.Discard), scan.Query{In: connection.SingleNamespace(simulator.Namespace)}, options)
+	_, err := wait.Prepare(QuietContext, g.Cluster.PluginSession(io.Discard), scan.Query{In: firstNamespace}, options)
 	return err
 }

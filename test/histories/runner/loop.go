@@ -64,7 +64,7 @@ func (l *loop[K]) handle(kind string, before, after client.Object) {
 
 func (l *loop[K]) Add(key K) { l.AddAfter(key, 0) }
 
-// Len is zero, since the model has too few sources for a backlog.
+// Len is zero, since the simulator has too few sources for a backlog.
 func (l *loop[K]) Len() int { return 0 }
 
 func (l *loop[K]) AddAfter(key K, d time.Duration) {

@@ -69,8 +69,8 @@ func (m *Manager) String() string { return "manager " + m.name }
 func (c *Cluster) StartManager(latency, skew time.Duration) *Manager {
 	m := &Manager{
 		c: c, name: c.NextID(), startedAt: c.Now, latency: latency, Skew: skew, LastEventAt: map[string]time.Time{},
-		cache: simulator.Store{}, owners: maps.Clone(c.Owners), due: map[string]func(){}, timers: map[string]time.Time{}, yield: make(chan struct{}),
-		podWatches: map[*simulator.Pod]func(){},
+		cache: simulator.Store{}, owners: maps.Clone(c.Owners), due: map[string]func(){}, timers: map[string]time.Time{},
+		yield: make(chan struct{}), podWatches: map[*simulator.Pod]func(){},
 	}
 	c.Logf("%s starts, latency %s, skew %s", m, latency, skew)
 	c.Trace.Delayed(latency)

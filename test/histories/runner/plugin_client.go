@@ -24,7 +24,7 @@ import (
 	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
-// PluginSession connects the kubectl plugin to the model, as a user who may read everything.
+// PluginSession connects the kubectl plugin to the simulator, as a user who may read everything.
 func (c *Cluster) PluginSession(out io.Writer) *session.Session {
 	return c.PluginSessionAs(Role{}, out)
 }
@@ -71,7 +71,7 @@ type pluginClient struct {
 	afterPodList func()
 }
 
-// RESTMapper knows no kind, so the plugin does not ask for the Leases, which the model leaves out.
+// RESTMapper knows no kind, so the plugin does not ask for the Leases, which the simulator leaves out.
 func (pluginClient) RESTMapper() meta.RESTMapper { return meta.NewDefaultRESTMapper(nil) }
 
 func (p pluginClient) mayNotRead(kind, in string) bool {

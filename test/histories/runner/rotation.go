@@ -47,7 +47,10 @@ type WaitForm struct{ ForWorkload, ForSecret, ByValue, ByTime, Searches, WithSta
 var PrintedPipeline = WaitForm{ForSecret: true, ByValue: true, Searches: true, WithState: true}
 
 // The user intervenes after patience, and gives up after WaitTimeout.
-const patience, WaitTimeout = 90 * time.Second, 15 * time.Minute
+const (
+	patience    = 90 * time.Second
+	WaitTimeout = 15 * time.Minute
+)
 
 // command is a command of the plugin. An error is the exit code 1.
 type command func(context.Context, *session.Session, wait.Options) error
@@ -115,6 +118,7 @@ func (r *Rotation) options() wait.Options {
 	return options
 }
 
+// WaitForWorkload runs a wait for one workload, and tells the judge if it succeeds.
 func (r *Rotation) WaitForWorkload(w *simulator.Workload) wait.Result {
 	startedAt := r.Cluster.Now
 	result := r.Run(WaitTimeout, func(ctx context.Context, s *session.Session, options wait.Options) error {
@@ -126,6 +130,7 @@ func (r *Rotation) WaitForWorkload(w *simulator.Workload) wait.Result {
 	return result
 }
 
+// WaitForSource runs a wait for the Secret or the old value, and tells the judge if it succeeds.
 func (r *Rotation) WaitForSource(timeout time.Duration) wait.Result {
 	query := scan.Query{In: connection.Namespaces{Names: r.Namespaces}}
 	if r.Form.ForSecret {
@@ -153,6 +158,7 @@ func (r *Rotation) Asked() judge.Rotation {
 	return asked
 }
 
+// NamesOf returns the names by which the judge knows some sources.
 func NamesOf(sources []sourceref.Source) (names []string) {
 	for _, name := range sources {
 		names = append(names, name.String())
@@ -160,10 +166,12 @@ func NamesOf(sources []sourceref.Source) (names []string) {
 	return names
 }
 
+// Set writes a password into a source.
 func (r *Rotation) Set(name sourceref.Source, value string) {
 	r.Cluster.Write(name, r.ContentWith(name, value))
 }
 
+// ContentWith returns the content of a source with another password.
 func (r *Rotation) ContentWith(name sourceref.Source, value string) map[string]string {
 	data := r.Cluster.PreviousContent(name, 0)
 	data[PasswordKey] = value
@@ -180,4 +188,5 @@ func (r *Rotation) CopiesOf(names ...sourceref.Source) (copies []sourceref.Sourc
 	return copies
 }
 
+// URIWith returns a connection string that contains a password.
 func URIWith(password string) string { return "postgres://shop:" + password + "@db" }

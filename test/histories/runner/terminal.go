@@ -42,14 +42,15 @@ func (t Terminal) Run(command string) string {
 // WaitCommand is one of the two forms of the command wait.
 type WaitCommand func(context.Context, *session.Session, wait.Options) error
 
+// WaitForDB is the wait for the Secret db of the first namespace.
 func WaitForDB(ctx context.Context, s *session.Session, options wait.Options) error {
-	return wait.ForSource(ctx, s, scan.Query{In: connection.SingleNamespace(simulator.Namespace), Source: simulator.DB}, options)
+	return wait.ForSource(ctx, s, scan.Query{In: firstNamespace, Source: simulator.DB}, options)
 }
 
 // WaitFor returns the wait for one workload of the first namespace.
 func WaitFor(w *simulator.Workload) WaitCommand {
 	return func(ctx context.Context, s *session.Session, options wait.Options) error {
-		return wait.ForWorkloads(ctx, s, []workloads.Key{QueueKey(w.Key)}, connection.SingleNamespace(simulator.Namespace), options)
+		return wait.ForWorkloads(ctx, s, []workloads.Key{QueueKey(w.Key)}, firstNamespace, options)
 	}
 }
 

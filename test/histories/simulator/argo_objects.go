@@ -3,6 +3,7 @@ package simulator
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -58,13 +59,14 @@ func (w *Workload) updateReplicaSetStatus() string {
 	if !w.IsArgoRollout() {
 		return ""
 	}
-	summary := fmt.Sprintf("; %s, restarted at %q", w.Argo.Phase, w.Argo.restartedAt)
+	var summary strings.Builder
+	fmt.Fprintf(&summary, "; %s, restarted at %q", w.Argo.Phase, w.Argo.restartedAt)
 	live := w.Live()
 	for _, r := range w.revisions {
 		r.ready = int32(CountReady(podsOf(live, r)))
 		if r.replicas > 0 {
-			summary += fmt.Sprintf(", %s %d/%d", r.name, r.ready, r.replicas)
+			fmt.Fprintf(&summary, ", %s %d/%d", r.name, r.ready, r.replicas)
 		}
 	}
-	return summary
+	return summary.String()
 }

@@ -8,11 +8,12 @@ import (
 )
 
 // This file simulates the controller of Argo Rollouts. Every Rollout has the canary strategy with two steps: one Pod of the new template,
-// and a pause that lasts until a user promotes or aborts the release. spec.RestartAt is kept in TemplateID.stamp, and creates no revision.
+// and a pause that lasts until a user promotes or aborts the release. spec.restartAt is kept in TemplateID.Stamp, and creates no revision.
 
 // releasePhase is how far the release of a Rollout's current template has progressed.
 type releasePhase int
 
+// The phases of a release.
 const (
 	Released releasePhase = iota
 	startingCanary
@@ -24,6 +25,7 @@ const (
 // inProgress reports whether the release continues without a user's action.
 func (p releasePhase) inProgress() bool { return p == startingCanary || p == Promoted }
 
+// IsArgoRollout reports whether the workload is a Rollout of Argo Rollouts.
 func (w *Workload) IsArgoRollout() bool { return w.Key.Kind == v1alpha1.ArgoRollout }
 
 // syncArgoRollout skips the rest of a reconcile in which it has evicted a Pod.
@@ -57,7 +59,7 @@ func (w *Workload) syncArgoRollout(current *revision) {
 	}
 }
 
-// restartAt returns spec.RestartAt: older Pods are evicted. It is zero if the field is unset or in the future.
+// restartAt returns spec.restartAt: older Pods are evicted. It is zero if the field is unset or in the future.
 func (w *Workload) restartAt() time.Time {
 	at, _ := time.Parse(time.RFC3339, w.Spec.ID.Stamp)
 	if at.After(w.Cluster.Now) {
@@ -66,7 +68,7 @@ func (w *Workload) restartAt() time.Time {
 	return at
 }
 
-// evict carries out spec.RestartAt. It evicts old Pods in order of name, ready or not, as long as enough Pods stay available. It does not
+// evict carries out spec.restartAt. It evicts old Pods in order of name, ready or not, as long as enough Pods stay available. It does not
 // start a new Pod first.
 func (w *Workload) evict() (evicted bool) {
 	at, err := time.Parse(time.RFC3339, w.Spec.ID.Stamp)
@@ -176,6 +178,7 @@ func (w *Workload) stepRelease() bool {
 	return true
 }
 
+// SetReleasePhase promotes or aborts the release in progress, as a user does.
 func (w *Workload) SetReleasePhase(next releasePhase) {
 	if w.Argo.Phase == Released || w.Argo.Phase == next {
 		return
@@ -198,7 +201,10 @@ type argoStatus struct {
 	restartedAt     string
 }
 
-// ActiveRevisions returns the revisions from which an evicted Pod of a Rollout could be recreated.
-func (w *Workload) ActiveRevisions() []*revision {
+// activeRevisions returns the revisions from which an evicted Pod of a Rollout could be recreated.
+func (w *Workload) activeRevisions() []*revision {
 	return slices.DeleteFunc(slices.Clone(w.revisions), func(r *revision) bool { return r.replicas == 0 })
 }
+
+// RunningRevisions counts the revisions of a Rollout that have Pods.
+func (w *Workload) RunningRevisions() int { return len(w.activeRevisions()) }

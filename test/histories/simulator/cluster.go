@@ -13,14 +13,17 @@ import (
 )
 
 // The namespace of most workloads, and KICK's own.
-const Namespace, KickNamespace = "shop", "kick-system"
+const (
+	Namespace     = "shop"
+	KickNamespace = "kick-system"
+)
 
 // Cluster is the simulated cluster. Its clock is the actual time.
 type Cluster struct {
 	Now        time.Time
 	eventQueue []scheduledEvent
 	counter    int
-	watcher    watcher
+	watcher    Watcher
 
 	Objects   Store
 	Sources   map[sourceref.Source]*source
@@ -28,7 +31,7 @@ type Cluster struct {
 	Workloads map[WorkloadKey]*Workload
 	Owners    map[WorkloadKey]FluxState
 	// Nodes holds the nodes by name. nodeCount includes the deleted ones.
-	Nodes     map[string]*node
+	Nodes     map[string]*Node
 	nodeCount int
 	// ForbidsNodes is true if nobody may read nodes.
 	ForbidsNodes bool
@@ -58,8 +61,8 @@ type Cluster struct {
 	Trace *Tracer
 }
 
-// watcher is the software that runs in the cluster. The cluster knows nothing else of it.
-type watcher interface {
+// Watcher is the software that runs in the cluster. The cluster knows nothing else of it.
+type Watcher interface {
 	// ObjectChanged is called for each write to the API server. The object is nil if it was deleted.
 	ObjectChanged(Address, client.Object)
 	// PodRemoved is called when a Pod is gone. The API server renders Pods on demand, so ObjectChanged shows none.
@@ -71,12 +74,12 @@ type watcher interface {
 }
 
 // New returns an empty cluster.
-func New(t Reporter, w watcher) *Cluster {
+func New(t Reporter, w Watcher) *Cluster {
 	c := &Cluster{
 		Now: StartTime, watcher: w, journal: journal{t: t}, Objects: Store{},
 		Sources: map[sourceref.Source]*source{}, history: map[sourceref.Source][]change{}, Immutable: map[sourceref.Source]bool{},
 		Workloads: map[WorkloadKey]*Workload{}, Owners: map[WorkloadKey]FluxState{},
-		sourceVersions: map[string]sourceVersion{}, FieldManager: FirstManager, Nodes: map[string]*node{},
+		sourceVersions: map[string]sourceVersion{}, FieldManager: FirstManager, Nodes: map[string]*Node{},
 	}
 	c.Trace = newTracer(c)
 	return c
@@ -88,6 +91,7 @@ func (c *Cluster) NextID() string {
 	return strconv.Itoa(c.counter)
 }
 
+// SortedWorkloads returns all workloads, sorted by name.
 func (c *Cluster) SortedWorkloads() []*Workload {
 	return slices.SortedFunc(maps.Values(c.Workloads), func(a, b *Workload) int { return cmp.Compare(a.Key.Name, b.Key.Name) })
 }

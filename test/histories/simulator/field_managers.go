@@ -14,7 +14,10 @@ import (
 const FirstManager, labeler = "editor", "labeler"
 
 // Appliers use server-side apply, and take over the fields of kubectl. The plugin knows that of only one of them.
-const KnownApplier, UnknownApplier = "kustomize-controller", "deployer"
+const (
+	KnownApplier   = "kustomize-controller"
+	UnknownApplier = "deployer"
+)
 
 // fieldManagers is what the API server records about the writers of a source.
 type fieldManagers struct {

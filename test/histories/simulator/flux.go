@@ -33,7 +33,7 @@ func (c *Cluster) storeOwner(key WorkloadKey, state FluxState) {
 }
 
 // ReportToFlux gives the chart's HelmRelease, if any, the state of a revision. A rollback leaves the HelmRelease failed.
-func (ch *Chart) ReportToFlux(r *chartRevision) {
+func (ch *Chart) ReportToFlux(r *ChartRevision) {
 	if !ch.UnderFlux {
 		return
 	}

@@ -26,7 +26,7 @@ type Chart struct {
 	Workloads []*Workload
 	// HookSources holds the sources that are pre-upgrade hooks. The other sources are in the manifest.
 	HookSources map[sourceref.Source]bool
-	revisions   []*chartRevision
+	revisions   []*ChartRevision
 	// written is what Helm has last written to each source, and appliedAt when an apply has last changed each workload.
 	written   map[sourceref.Source]map[string]string
 	appliedAt map[*Workload]time.Time
@@ -38,6 +38,7 @@ type Chart struct {
 	UnderFlux bool
 }
 
+// ChartSources are the sources that every chart contains.
 var ChartSources = []sourceref.Source{DB, Config}
 
 // Values is what a revision renders.
@@ -46,7 +47,8 @@ type Values struct {
 	Templates map[*Workload]TemplateID
 }
 
-type chartRevision struct {
+// ChartRevision is one install, upgrade or rollback of the release.
+type ChartRevision struct {
 	Values
 	Number              int
 	status, description string
@@ -97,7 +99,7 @@ func (c *Cluster) InstallChart(hookSources map[sourceref.Source]bool, workloads 
 	for _, name := range ChartSources {
 		ch.writtenAt[name] = c.Sources[name].Written()
 	}
-	r := ch.begin(&chartRevision{Values: ch.CurrentValues(), status: "deployed", hooks: ch.hooksOf(Upgrade{})})
+	r := ch.begin(&ChartRevision{Values: ch.CurrentValues(), status: "deployed", hooks: ch.hooksOf(Upgrade{})})
 	for i := range r.hooks {
 		r.hooks[i].phase = "Succeeded"
 		r.hooks[i].started = c.Now
@@ -149,7 +151,7 @@ func (ch *Chart) hooksOf(u Upgrade) (hooks []hook) {
 	return hooks
 }
 
-func (ch *Chart) begin(r *chartRevision) *chartRevision {
+func (ch *Chart) begin(r *ChartRevision) *ChartRevision {
 	r.Number = len(ch.revisions) + 1
 	r.startedAt = ch.c.Now
 	ch.revisions = append(ch.revisions, r)
@@ -159,7 +161,7 @@ func (ch *Chart) begin(r *chartRevision) *chartRevision {
 	return r
 }
 
-func (ch *Chart) end(r *chartRevision, status, description string) {
+func (ch *Chart) end(r *ChartRevision, status, description string) {
 	if previous := ch.Deployed(); status == "deployed" && previous != r {
 		previous.status = "superseded"
 		ch.store(previous)
@@ -172,8 +174,8 @@ func (ch *Chart) end(r *chartRevision, status, description string) {
 }
 
 // Deployed is the last revision that has succeeded.
-func (ch *Chart) Deployed() *chartRevision {
-	return ch.revisions[slices.IndexFunc(ch.revisions, func(r *chartRevision) bool { return r.status == "deployed" })]
+func (ch *Chart) Deployed() *ChartRevision {
+	return ch.revisions[slices.IndexFunc(ch.revisions, func(r *ChartRevision) bool { return r.status == "deployed" })]
 }
 
 // Upgrade runs the command, unless another one is running.
@@ -181,7 +183,7 @@ func (ch *Chart) Upgrade(u Upgrade) {
 	if ch.Busy {
 		return
 	}
-	r := ch.begin(&chartRevision{Values: u.Values, status: "pending-upgrade", description: "Preparing upgrade", hooks: ch.hooksOf(u)})
+	r := ch.begin(&ChartRevision{Values: u.Values, status: "pending-upgrade", description: "Preparing upgrade", hooks: ch.hooksOf(u)})
 	ch.blockRestarts(r, true)
 	fail := func() {
 		ch.blockRestarts(r, false)
@@ -201,10 +203,10 @@ func (ch *Chart) Upgrade(u Upgrade) {
 
 // rollBack applies the manifest of the last good revision. Its record has that revision's hooks with their old results. None of those hooks
 // runs.
-func (ch *Chart) rollBack(failed *chartRevision, u Upgrade) {
+func (ch *Chart) rollBack(failed *ChartRevision, u Upgrade) {
 	good := ch.Deployed()
 	description := fmt.Sprintf("Rollback to %d", good.Number)
-	r := ch.begin(&chartRevision{
+	r := ch.begin(&ChartRevision{
 		Values: good.Values, status: "pending-rollback", description: description, hooks: good.hooks, RollbackTo: good.Number,
 	})
 	for _, name := range ChartSources {
@@ -222,7 +224,7 @@ func (ch *Chart) rollBack(failed *chartRevision, u Upgrade) {
 }
 
 // runHooks runs the hooks of an event that have not run yet.
-func (ch *Chart) runHooks(r *chartRevision, event string, fail, then func()) {
+func (ch *Chart) runHooks(r *ChartRevision, event string, fail, then func()) {
 	i := slices.IndexFunc(r.hooks, func(h hook) bool { return h.event == event && h.phase == "" })
 	if i < 0 {
 		ch.c.After(roundTrip, then)
@@ -263,8 +265,8 @@ func (ch *Chart) runHooks(r *chartRevision, event string, fail, then func()) {
 	})
 }
 
-// apply writes the sources of the manifest, and then the workloads. It leaves the RestartedAt annotation and the replicas alone.
-func (ch *Chart) apply(r *chartRevision, u Upgrade, fail, then func()) {
+// apply writes the sources of the manifest, and then the workloads. It leaves the restartedAt annotation and the replicas alone.
+func (ch *Chart) apply(r *ChartRevision, u Upgrade, fail, then func()) {
 	c := ch.c
 	for _, name := range ChartSources {
 		if !ch.HookSources[name] {
@@ -323,7 +325,7 @@ func (w *Workload) Delivered() bool {
 }
 
 // blockRestarts tells the judge whether Helm is about to change the templates that differ in a revision.
-func (ch *Chart) blockRestarts(r *chartRevision, blocks bool) {
+func (ch *Chart) blockRestarts(r *ChartRevision, blocks bool) {
 	for _, w := range ch.Workloads {
 		ch.c.Trace.block(w.Key, "Helm has yet to apply its template", blocks && r.Templates[w] != w.Spec.ID.unstamped())
 	}

@@ -27,13 +27,14 @@ import (
 type fields = map[string]any
 
 // store writes the record of a revision.
-func (ch *Chart) store(r *chartRevision) {
+func (ch *Chart) store(r *ChartRevision) {
 	c := ch.c
 	record := &corev1.Secret{Type: "helm.sh/release.v1", Data: map[string][]byte{"release": encodeRelease(ch.record(r))}}
 	record.Namespace = Namespace
 	record.Name = fmt.Sprintf("sh.helm.release.v1.%s.v%d", ch.name, r.Number)
 	record.Labels = map[string]string{"owner": "helm", "name": ch.name, "status": r.status, "version": strconv.Itoa(r.Number)}
-	record.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationUpdate, c.Second(), `{"f:data":{".":{},"f:release":{}},"f:type":{}}`)
+	const owned = `{"f:data":{".":{},"f:release":{}},"f:type":{}}`
+	record.ManagedFields = helmManagedFields(metav1.ManagedFieldsOperationUpdate, c.Second(), owned)
 	when := "createdAt"
 	if current := c.Objects[AddressOf(record)]; current != nil {
 		when = "modifiedAt"
@@ -62,7 +63,7 @@ func encodeRelease(record fields) []byte {
 	return base64.StdEncoding.AppendEncode(nil, packed.Bytes())
 }
 
-func (ch *Chart) record(r *chartRevision) fields {
+func (ch *Chart) record(r *ChartRevision) fields {
 	hooks := make([]fields, len(r.hooks))
 	for i, h := range r.hooks {
 		run := fields{"phase": h.phase}
@@ -74,14 +75,16 @@ func (ch *Chart) record(r *chartRevision) fields {
 		}
 		object := ch.hookObject(h, r)
 		hooks[i] = fields{
-			"name": h.name(), "kind": object["kind"], "path": "shop/templates/" + h.name() + ".yaml", "manifest": string(must.Value(yaml.Marshal(object))),
-			"events": h.events(), "last_run": run, "weight": i,
+			"name": h.name(), "kind": object["kind"], "path": "shop/templates/" + h.name() + ".yaml",
+			"manifest": string(must.Value(yaml.Marshal(object))), "events": h.events(), "last_run": run, "weight": i,
 		}
 	}
 	if r.manifest == "" {
 		r.manifest = ch.manifest(r)
 	}
-	info := fields{"first_deployed": ch.revisions[0].startedAt, "last_deployed": r.startedAt, "status": r.status, "description": r.description}
+	info := fields{
+		"first_deployed": ch.revisions[0].startedAt, "last_deployed": r.startedAt, "status": r.status, "description": r.description,
+	}
 	if r.RollbackTo > 0 {
 		info["rollback_revision"] = r.RollbackTo
 	}
@@ -93,7 +96,7 @@ func (ch *Chart) record(r *chartRevision) fields {
 	}
 }
 
-func (ch *Chart) manifest(r *chartRevision) string {
+func (ch *Chart) manifest(r *ChartRevision) string {
 	var manifest strings.Builder
 	add := func(name string, object fields) {
 		fmt.Fprintf(&manifest, "---\n# Source: shop/templates/%s.yaml\n%s", name, must.Value(yaml.Marshal(object)))
@@ -138,7 +141,7 @@ func (h hook) annotations() map[string]string {
 	return map[string]string{"helm.sh/hook": strings.Join(h.events(), ",")}
 }
 
-func (ch *Chart) hookObject(h hook, r *chartRevision) fields {
+func (ch *Chart) hookObject(h hook, r *ChartRevision) fields {
 	if h.source != (sourceref.Source{}) {
 		return sourceManifest(h.source, r.Content[h.source], h.annotations())
 	}
@@ -158,7 +161,9 @@ func (ch *Chart) hookObject(h hook, r *chartRevision) fields {
 }
 
 func helmManagedFields(operation metav1.ManagedFieldsOperationType, at time.Time, owned string) []metav1.ManagedFieldsEntry {
-	return []metav1.ManagedFieldsEntry{{Manager: "helm", Operation: operation, Time: new(InSeconds(at)), FieldsV1: metav1.NewFieldsV1(owned)}}
+	return []metav1.ManagedFieldsEntry{
+		{Manager: "helm", Operation: operation, Time: new(InSeconds(at)), FieldsV1: metav1.NewFieldsV1(owned)},
+	}
 }
 
 // setOwnership adds Helm's ownership label and annotations to an object of the manifest.

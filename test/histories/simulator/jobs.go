@@ -18,9 +18,10 @@ type jobPod struct {
 	read            containerRead
 }
 
+// RunJob starts a Job in a namespace, which runs for some time.
 func (c *Cluster) RunJob(in string, length time.Duration) {
 	name := CopyIn(in, DB)
-	p := &jobPod{"export-" + c.NextID(), in, c.Now, containerRead{use{"job", name, envFrom, "", false}, c.Content(name)}}
+	p := &jobPod{"export-" + c.NextID(), in, c.Now, containerRead{use{"job", name, envFrom, "", false}, c.content(name)}}
 	c.Logf("Job %s starts in %s, for %s", p.name, in, length)
 	c.jobs = append(c.jobs, p)
 	c.After(length, func() { c.jobs = slices.DeleteFunc(c.jobs, func(other *jobPod) bool { return other == p }) })
@@ -51,7 +52,7 @@ func (p *jobPod) object() *corev1.Pod {
 // jobStates returns the running Jobs as the judge knows workloads.
 func (c *Cluster) jobStates() (states []judge.Workload) {
 	for _, p := range c.jobs {
-		read := judge.Read{Use: useOf(p.read.use), Content: p.read.Data}
+		read := judge.Read{Use: useOf(p.read.use), Content: p.read.data}
 		state := judge.Pod{Name: p.name, ScheduledAt: p.startedAt, Reads: []judge.Read{read}}
 		states = append(states, judge.Workload{Name: p.name, Uses: []judge.Use{read.Use}, Pods: []judge.Pod{state}})
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Reporter is what the model needs of testing.T or rapid.T.
+// Reporter is what the simulator needs of testing.T or rapid.T.
 type Reporter interface {
 	Fatalf(format string, args ...any)
 }

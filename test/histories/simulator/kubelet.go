@@ -29,7 +29,8 @@ func (p *Pod) admit() {
 	for _, name := range s.containers() {
 		p.Containers = append(p.Containers, &Container{
 			containerState: containerState{name: name, waitingReason: "ContainerCreating"},
-			isInit:         slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name), fragile: p.Ordinal == p.Workload.Fragile,
+			isInit:         slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name),
+			fragile: p.Ordinal == p.Workload.Fragile,
 		})
 	}
 	p.startedAt = p.Workload.Cluster.Now
@@ -176,7 +177,7 @@ func (p *Pod) pull(k *Container, then func()) {
 	})
 }
 
-// create resolves the environment, has the runtime start the container, and waits for the PostStart hook. The runtime goes on even if the
+// create resolves the environment, has the runtime start the container, and waits for the postStart hook. The runtime goes on even if the
 // Pod is deleted meanwhile.
 func (p *Pod) create(k *Container, then func()) {
 	environment, resolved := p.resolve(k)
@@ -224,7 +225,7 @@ func (p *Pod) files(k *Container) []containerRead {
 		}
 		found := containerRead{use: u, content: p.volumes[u.source]}
 		for _, previous := range k.reads {
-			if previous.use == u && u.mode == subPath && previous.Data[u.key] == "" {
+			if previous.use == u && u.mode == subPath && previous.data[u.key] == "" {
 				found = previous
 			}
 		}

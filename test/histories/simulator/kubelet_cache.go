@@ -9,7 +9,7 @@ import (
 // fetch reads a source for the Pod. The kubelet reads an immutable source once, and serves that copy while a Pod of its node uses the name.
 func (p *Pod) fetch(name sourceref.Source) content {
 	c := p.Workload.Cluster
-	found := c.Content(name)
+	found := c.content(name)
 	if !c.Immutable[name] {
 		return p.servedByKubelet(name, found)
 	}
@@ -20,7 +20,7 @@ func (p *Pod) fetch(name sourceref.Source) content {
 			}
 		}
 	}
-	if found.version != c.Content(name).version {
+	if found.version != c.content(name).version {
 		c.Trace.Hazard(name)
 	}
 	if found.version >= 0 {
@@ -37,7 +37,7 @@ func (p *Pod) servedByKubelet(name sourceref.Source, current content) content {
 			c.Trace.kubeletHazard(name) // The Pod looks newer than a change that it does not get.
 		}
 		current.version--
-		current.Data = c.history[name][current.version].data
+		current.data = c.history[name][current.version].data
 	}
 	return current
 }

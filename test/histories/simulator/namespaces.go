@@ -7,10 +7,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
-// Most histories have only the namespace shop. An object in another namespace has that namespace in its name, as in web.team1, so the model
-// needs no second key. Only the API server shows a source as "db" in each namespace.
+// Most histories have only the namespace shop. An object in another namespace has that namespace in its name, as in web.team1, so the
+// simulator needs no second key. Only the API server shows a source as "db" in each namespace.
 
-// Qualified returns the model's name for an object of a namespace.
+// Qualified returns the simulator's name for an object of a namespace.
 func Qualified(name, in string) string {
 	if in == Namespace {
 		return name
@@ -31,9 +31,10 @@ func namespaceOf(qualified string) string {
 	return in
 }
 
+// Namespace is the workload's namespace.
 func (k WorkloadKey) Namespace() string { return namespaceOf(k.Name) }
 
-// CopyIn returns the model's name for a source of a namespace.
+// CopyIn returns the simulator's name for a source of a namespace.
 func CopyIn(in string, name sourceref.Source) sourceref.Source {
 	return sourceref.Source{Kind: name.Kind, Name: Qualified(name.Name, in)}
 }

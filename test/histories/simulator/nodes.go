@@ -15,15 +15,15 @@ import (
 // EvictionDelay is how long a Pod tolerates an unreachable node, unless it belongs to a DaemonSet.
 const EvictionDelay = 5 * time.Minute
 
-// node runs the Pods of one workload that have one ordinal.
-type node struct {
+// Node runs the Pods of one workload that have one ordinal.
+type Node struct {
 	Name             string
 	JoinedAt, lostAt time.Time
 	// Down is true once the node is unreachable and tainted. Its containers may still run. Full is true while no further Pod fits.
 	Down, Full bool
 }
 
-func (n *node) object() *corev1.Node {
+func (n *Node) object() *corev1.Node {
 	ready := corev1.NodeCondition{Type: corev1.NodeReady, Status: corev1.ConditionTrue}
 	if n.Down {
 		ready.Status = corev1.ConditionUnknown
@@ -36,32 +36,35 @@ func (n *node) object() *corev1.Node {
 }
 
 // affinity is how the DaemonSet controller ties a Pod to the node.
-func (n *node) affinity() *corev1.Affinity {
+func (n *Node) affinity() *corev1.Affinity {
 	byName := corev1.NodeSelectorRequirement{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{n.Name}}
 	terms := []corev1.NodeSelectorTerm{{MatchFields: []corev1.NodeSelectorRequirement{byName}}}
-	return &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: terms}}}
+	required := &corev1.NodeSelector{NodeSelectorTerms: terms}
+	return &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: required}}
 }
 
+// IsDaemonSet reports whether the workload is a DaemonSet.
 func (w *Workload) IsDaemonSet() bool { return w.Key.Kind == v1alpha1.DaemonSet }
 
 // NodeFor returns the node for the next Pod with an ordinal. Unless a node has joined for that ordinal, it is as old as the cluster.
-func (w *Workload) NodeFor(ordinal int) *node {
+func (w *Workload) NodeFor(ordinal int) *Node {
 	if n := w.nodes[ordinal]; n != nil {
 		return n
 	}
 	return w.AddNode(ordinal, StartTime)
 }
 
-func (w *Workload) AddNode(ordinal int, joinedAt time.Time) *node {
+// AddNode creates the node for the next Pod with an ordinal.
+func (w *Workload) AddNode(ordinal int, joinedAt time.Time) *Node {
 	w.Cluster.nodeCount++
-	n := &node{Name: fmt.Sprintf("node-%03d", w.Cluster.nodeCount), JoinedAt: joinedAt}
+	n := &Node{Name: fmt.Sprintf("node-%03d", w.Cluster.nodeCount), JoinedAt: joinedAt}
 	w.Cluster.Nodes[n.Name] = n
 	w.nodes[ordinal] = n
 	return n
 }
 
 // JoinNode gives a DaemonSet one more node.
-func (w *Workload) JoinNode() *node {
+func (w *Workload) JoinNode() *Node {
 	n := w.AddNode(int(w.Spec.Replicas), w.Cluster.Now)
 	w.Cluster.Logf("%s joins", n.Name)
 	w.ScaleTo(w.Spec.Replicas + 1)
@@ -69,12 +72,12 @@ func (w *Workload) JoinNode() *node {
 }
 
 // LoseNode does what the node controller does about an unreachable node. The status of the containers stays as it was.
-func (w *Workload) LoseNode(n *node) {
+func (w *Workload) LoseNode(n *Node) {
 	w.Cluster.Logf("%s is down", n.Name)
 	n.Down = true
 	n.lostAt = w.Cluster.Now
 	if !w.IsDaemonSet() { // The scheduler chooses other nodes.
-		maps.DeleteFunc(w.nodes, func(_ int, other *node) bool { return other == n })
+		maps.DeleteFunc(w.nodes, func(_ int, other *Node) bool { return other == n })
 	}
 	for _, p := range w.podsOn(n) {
 		p.readyWhenLost = p.Ready
@@ -91,7 +94,7 @@ func (w *Workload) LoseNode(n *node) {
 }
 
 // ReplaceNode deletes a node with its Pods, and lets a new one join in its place.
-func (w *Workload) ReplaceNode(n *node) {
+func (w *Workload) ReplaceNode(n *Node) {
 	w.Cluster.Logf("%s is replaced", n.Name)
 	delete(w.Cluster.Nodes, n.Name)
 	for ordinal, other := range w.nodes {
@@ -107,7 +110,7 @@ func (w *Workload) ReplaceNode(n *node) {
 }
 
 // MakeRoom lets the scheduler place the Pods that wait for a full node.
-func (w *Workload) MakeRoom(n *node) {
+func (w *Workload) MakeRoom(n *Node) {
 	w.Cluster.Logf("%s has room", n.Name)
 	n.Full = false
 	for _, p := range w.podsOn(n) {
@@ -115,7 +118,7 @@ func (w *Workload) MakeRoom(n *node) {
 	}
 }
 
-func (w *Workload) podsOn(n *node) []*Pod {
+func (w *Workload) podsOn(n *Node) []*Pod {
 	return slices.DeleteFunc(slices.Clone(w.Pods), func(p *Pod) bool { return p.Node != n })
 }
 
@@ -129,6 +132,7 @@ func (w *Workload) taintedNodes() (count int32) {
 	return count
 }
 
+// OnLostNode reports whether the Pod's node is unreachable.
 func (p *Pod) OnLostNode() bool { return p.Node.Down }
 
 // Evict deletes the Pod, as anybody but its controller does.

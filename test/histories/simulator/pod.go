@@ -23,7 +23,7 @@ type Pod struct {
 	// Ordinal is the number of a StatefulSet's Pod or of a DaemonSet's node. A ReplicaSet's Pod has the lowest that was free.
 	Ordinal int
 	// Node is where the Pod runs, or is going to.
-	Node *node
+	Node *Node
 	// ScheduledAt is when the Pod was scheduled, and startedAt when the kubelet admitted it. Both are zero until then.
 	created, ScheduledAt, startedAt time.Time
 	// A deleted Pod is terminating, and keeps running until it is gone.
@@ -110,8 +110,8 @@ func (p *Pod) after(d time.Duration, do func()) {
 
 func (w *Workload) createPod(r *revision, ordinal int) {
 	p := &Pod{
-		Workload: w, Name: w.Key.Name + "-" + w.Cluster.NextID(), Revision: r, Ordinal: ordinal, Node: w.NodeFor(ordinal), created: w.Cluster.Now,
-		cached: map[sourceref.Source]content{},
+		Workload: w, Name: w.Key.Name + "-" + w.Cluster.NextID(), Revision: r, Ordinal: ordinal, Node: w.NodeFor(ordinal),
+		created: w.Cluster.Now, cached: map[sourceref.Source]content{},
 	}
 	p.uid = types.UID(p.Name)
 	if w.Key.Kind == v1alpha1.StatefulSet {
@@ -180,7 +180,7 @@ func (p *Pod) remove() {
 	w.Cluster.watcher.PodRemoved(p)
 }
 
-// Outdated reports whether the current spec of the workload replaces the Pod. For a Rollout, only spec.RestartAt counts.
+// Outdated reports whether the current spec of the workload replaces the Pod. For a Rollout, only spec.restartAt counts.
 func (p *Pod) Outdated() bool {
 	if p.Workload.IsArgoRollout() {
 		return p.created.Truncate(time.Second).Before(p.Workload.restartAt())
@@ -196,33 +196,6 @@ func (p *Pod) SetReady(ready bool) {
 		p.Workload.Cluster.Trace.readinessChanged(p)
 		p.Workload.Resync()
 	}
-}
-
-// Crash terminates a container. The kubelet restarts the container, without a back-off after its first crash.
-func (p *Pod) Crash(k *Container) {
-	if !k.running || p.Deleted || p.OnLostNode() {
-		return
-	}
-	if p.terminate(k); p.gone {
-		return
-	}
-	if k.Restarts > 1 {
-		k.backOffUntil = p.Workload.Cluster.Now.Add(backOff)
-		k.waitingReason = "CrashLoopBackOff"
-		p.after(backOff, p.sync)
-	}
-	p.sync()
-}
-
-// Hang lets a container fail its liveness probe. The process ignores the signal to stop.
-func (p *Pod) Hang(k *Container) {
-	if !k.running || k.isInit || p.Deleted || p.OnLostNode() {
-		return
-	}
-	p.Workload.Cluster.Logf("%s: container %s of %s hangs", p.Workload.Key, k.name, p.Name)
-	k.hung = true
-	p.SetReady(false)
-	p.sync()
 }
 
 // terminate ends the run of a container. The Pod may be gone afterwards.
@@ -244,7 +217,7 @@ func (p *Pod) endsWith(k *Container) bool {
 	return p.Revision.ID.NeverRestarts && !k.isInit && !k.sidecar
 }
 
-// fail ends a Pod whose application is not restarted. KICK takes no evidence from a failed Pod, so the model removes it at once.
+// fail ends a Pod whose application is not restarted. KICK takes no evidence from a failed Pod, so the simulator removes it at once.
 func (p *Pod) fail() {
 	p.Workload.Cluster.Logf("%s: Pod %s has failed", p.Workload.Key, p.Name)
 	p.Deleted = true
@@ -265,5 +238,5 @@ func (w *Workload) FinishTerminations() {
 // Predates reports whether the Pod uses a source, and was not scheduled clearly after the last change of that source.
 func (p *Pod) Predates(name sourceref.Source) bool {
 	older := !p.ScheduledAt.IsZero() && p.ScheduledAt.Before(p.Workload.Cluster.ChangedAt(name).Add(time.Second))
-	return older && slices.Contains(p.Workload.Uses().Sources(), name)
+	return older && slices.Contains(p.Workload.Sources(), name)
 }

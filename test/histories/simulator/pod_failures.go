@@ -8,25 +8,33 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// This file simulates what keeps a Pod from becoming ready: bad content, or an image that does not exist.
+// This file simulates the ways in which a Pod fails. To add one, follow the way with the same cause:
+//
+//   - Content that the container has read: add a Defect, and act on it in crashOnBadContent or in misconfigured. Add it to HasDefect, so
+//     that the generator repairs it, and to Broken, from which the judge learns of it.
+//   - The Pod template, such as a missing image: add a field to TemplateID, show it in templateOf, and follow failPull.
+//   - Chance: add a method of Pod, such as Crash or FailProbe.
+//
+// KICK sees only what pod_objects.go renders of the Pod. Random histories get the failure once an action of the package generator draws it.
 
 // Defect is the suffix of a value that containers cannot work with.
 type Defect string
 
+// The defects. A history appends one to a value that it writes.
 const (
 	NoDefect      Defect = ""
 	Crashes       Defect = "-crashes"
 	StaysNotReady Defect = "-unready"
 	// Exits lets a container become ready before it crashes.
 	Exits Defect = "-exits"
-	// InOnePod precedes another defect, which then affects only the Pod with the ordinal workload.fragile.
+	// InOnePod precedes another defect, which then affects only the Pod with the ordinal Workload.Fragile.
 	InOnePod Defect = "-one"
 )
 
 const (
 	// crashDelay is how long a container runs before it crashes on bad content.
 	crashDelay = 300 * time.Millisecond
-	// ExitDelay is how long a container with the defect exits runs before it crashes.
+	// ExitDelay is how long a container with the defect Exits runs before it crashes.
 	ExitDelay = 8 * time.Second
 	// maxBackOff is the kubelet's longest back-off for a crashing container.
 	maxBackOff = 5 * time.Minute
@@ -57,7 +65,7 @@ func fragileOrdinal(kind v1alpha1.WorkloadKind) int {
 // hasRead reports whether the container has started with a value whose defect affects it.
 func (k *Container) hasRead(d Defect) bool {
 	return slices.ContainsFunc(k.reads, func(r containerRead) bool {
-		data := r.use.partOf(r.Data)
+		data := r.use.partOf(r.data)
 		spared := !k.fragile && (InOnePod + d).in(data)
 		return r.use.mode != byAPI && d.in(data) && !spared
 	})
@@ -93,6 +101,33 @@ func (p *Pod) crashOnBadContent(k *Container) {
 		}
 		p.sync()
 	})
+}
+
+// Crash terminates a container. The kubelet restarts the container, without a back-off after its first crash.
+func (p *Pod) Crash(k *Container) {
+	if !k.running || p.Deleted || p.OnLostNode() {
+		return
+	}
+	if p.terminate(k); p.gone {
+		return
+	}
+	if k.Restarts > 1 {
+		k.backOffUntil = p.Workload.Cluster.Now.Add(backOff)
+		k.waitingReason = "CrashLoopBackOff"
+		p.after(backOff, p.sync)
+	}
+	p.sync()
+}
+
+// Hang lets a container fail its liveness probe. The process ignores the signal to stop.
+func (p *Pod) Hang(k *Container) {
+	if !k.running || k.isInit || p.Deleted || p.OnLostNode() {
+		return
+	}
+	p.Workload.Cluster.Logf("%s: container %s of %s hangs", p.Workload.Key, k.name, p.Name)
+	k.hung = true
+	p.SetReady(false)
+	p.sync()
 }
 
 // failPull ends a sync of a Pod whose image does not exist. Its containers never start.

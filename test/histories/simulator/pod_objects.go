@@ -56,7 +56,8 @@ func (p *Pod) object() corev1.Pod {
 // that timestamp.
 var (
 	creatorFields = metav1.NewFieldsV1(`{"f:spec":{"f:containers":{}}}`)
-	kubeletFields = metav1.NewFieldsV1(`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{"f:lastTransitionTime":{}}},"f:startTime":{}}}`)
+	kubeletFields = metav1.NewFieldsV1(
+		`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{"f:lastTransitionTime":{}}},"f:startTime":{}}}`)
 )
 
 func (p *Pod) managedFields() []metav1.ManagedFieldsEntry {

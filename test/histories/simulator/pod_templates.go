@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
+// The sources that the templates read.
 var (
 	DB       = sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	Config   = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "db"} // The name is the same, but the source is different.
@@ -19,6 +20,7 @@ var (
 	features = sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "features"}
 )
 
+// AllSources are the sources of the random histories.
 var AllSources = []sourceref.Source{DB, Config, Mail}
 
 // accessMode is how a container reads a source.
@@ -72,7 +74,7 @@ func (u use) requiredKey() string {
 	return u.key
 }
 
-// podLayout is the part of a Pod template that differs between the templates of the model.
+// podLayout is the part of a Pod template that differs between the templates of the simulator.
 type podLayout struct {
 	inits    []string
 	sidecars []string
@@ -83,11 +85,14 @@ type podLayout struct {
 // uses lists everything that some containers read.
 type uses []use
 
+// PodLayouts are the containers and uses that a template can have. TemplateID.Layout is an index.
 var PodLayouts = []podLayout{
 	{Apps: []string{"app"}, uses: []use{{"app", DB, envFrom, "", false}}},
 	{Apps: []string{"app", "side"}, uses: []use{{"app", DB, envKey, "a", false}, {"side", Config, wholeVolume, "", false}}},
 	{Apps: []string{"app"}, uses: []use{{"app", DB, wholeVolume, "", false}, {"app", Config, envFrom, "", true}}},
-	{inits: []string{"init"}, Apps: []string{"app"}, uses: []use{{"init", DB, envFrom, "", false}, {"app", Config, volumeItem, "a", false}}},
+	{inits: []string{"init"}, Apps: []string{"app"}, uses: []use{
+		{"init", DB, envFrom, "", false}, {"app", Config, volumeItem, "a", false},
+	}},
 	{Apps: []string{"app", "side"}, uses: []use{
 		{"app", DB, envKey, "a", true}, {"side", DB, envKey, "b", true}, {"side", Mail, subPath, "a", false},
 	}},
@@ -126,7 +131,7 @@ func byName(a, b sourceref.Source) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(b.Kind, a.Kind))
 }
 
-// TemplateID names a template: a layout, an image and a RestartedAt value.
+// TemplateID names a template: a layout, an image and a restartedAt value.
 type TemplateID struct {
 	Layout int
 	Image  int

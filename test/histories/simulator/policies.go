@@ -33,12 +33,13 @@ func (c *Cluster) SetClusterPolicy(name string, spec v1alpha1.ClusterKickPolicyS
 	c.Put(p)
 }
 
+// DeletePolicy deletes a KickPolicy.
 func (c *Cluster) DeletePolicy(name string) {
 	c.Logf("policy %s is deleted", name)
 	c.DeleteObject(Address{"KickPolicy", name})
 }
 
-// DefaultQuiet is the default of quietPeriod. The API server of the model applies no defaults.
+// DefaultQuiet is the default of quietPeriod. The API server of the simulator applies no defaults.
 const DefaultQuiet = 5 * time.Second
 
 // DenyWindow is closed for the first five minutes of each quarter of an hour.

@@ -21,7 +21,9 @@ func (w *Workload) RequestManualRestart(manual v1alpha1.ManualRestart) {
 	} else {
 		r.Namespace = w.Key.Namespace()
 		r.Name = RequestAddress(w.Key).Name
-		r.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: w.Key.Kind.GroupVersion().String(), Kind: w.Key.Kind, Name: w.Key.Name, UID: w.UID}
+		r.Spec.TargetRef = v1alpha1.TargetRef{
+			APIVersion: w.Key.Kind.GroupVersion().String(), Kind: w.Key.Kind, Name: w.Key.Name, UID: w.UID,
+		}
 	}
 	c.Logf("%s requests a restart of %s, override %v", manual.RequestedBy, w.Key, manual.Override)
 	c.Trace.Act(w, judge.AskedForRestart)
@@ -52,6 +54,7 @@ func (w *Workload) ProceedWith(decision v1alpha1.Proceed) {
 	w.Cluster.Put(r)
 }
 
+// Proceed accepts the current rollout of a canary, as kubectl kick proceed does.
 func (w *Workload) Proceed() {
 	r := w.Cluster.Objects.Request(w.Key).DeepCopy()
 	r.Generation++
@@ -78,6 +81,7 @@ func (w *Workload) FollowAdvice() {
 	}
 }
 
+// DescribeRequest returns the phase, the reason and the message of a workload's request.
 func (c *Cluster) DescribeRequest(w *Workload) string {
 	r := c.Objects.Request(w.Key)
 	if r == nil {
@@ -86,4 +90,5 @@ func (c *Cluster) DescribeRequest(w *Workload) string {
 	return fmt.Sprintf("%s/%s: %s", r.Status.Phase, ReasonOf(&r.Status), r.Status.Ready().Message)
 }
 
+// ReasonOf returns the reason of the Ready condition.
 func ReasonOf(s *v1alpha1.KickRequestStatus) string { return s.Ready().Reason }

@@ -89,11 +89,13 @@ func (c *Cluster) CollectGarbage() {
 	}
 }
 
+// LoseLedger deletes the ledger of the first namespace.
 func (c *Cluster) LoseLedger() {
 	c.Logf("the ledger is lost")
 	c.DeleteObject(Address{"KickLedger", Namespace})
 }
 
+// ErrForbidden is the answer to a read without permission.
 var ErrForbidden = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("the role edit does not allow that"))
 
 // AllIn returns the objects of a kind in one namespace, including the kinds that are rendered on demand.

@@ -33,7 +33,7 @@ func (c *Cluster) ListAtVersion(list client.ObjectList, options *client.ListOpti
 	revision := must.Value(strconv.Atoi(options.Raw.ResourceVersion))
 	next := c.sourceVersions[strconv.Itoa(revision+1)] // KICK only asks for the moment before a write.
 	if sourceAddress(next.name) != at {
-		panic("the model cannot list " + name + " at the version " + options.Raw.ResourceVersion)
+		panic("the simulator cannot list " + name + " at the version " + options.Raw.ResourceVersion)
 	}
 	if c.Now.Sub(next.at) > compactAfter {
 		return apierrors.NewResourceExpired("too old resource version")

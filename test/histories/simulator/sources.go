@@ -36,17 +36,20 @@ type change struct {
 type content struct {
 	// version counts the changes of the source. It is -1 if the source does not exist.
 	version int
-	Data    map[string]string
+	data    map[string]string
 }
 
-// Content reads a source.
-func (c *Cluster) Content(name sourceref.Source) content {
+// content reads a source.
+func (c *Cluster) content(name sourceref.Source) content {
 	current := c.Sources[name]
 	if current == nil {
 		return content{version: -1}
 	}
-	return content{version: len(c.history[name]) - 1, Data: current.Data}
+	return content{version: len(c.history[name]) - 1, data: current.Data}
 }
+
+// Data returns the current content of a source, nil if the source does not exist.
+func (c *Cluster) Data(name sourceref.Source) map[string]string { return c.content(name).data }
 
 // PreviousContent returns a copy of the content that a source had some changes ago, or of its first content.
 func (c *Cluster) PreviousContent(name sourceref.Source, changes int) map[string]string {
@@ -69,7 +72,7 @@ func (c content) satisfies(u use) bool {
 		return !u.required()
 	}
 	key := u.requiredKey()
-	return key == "" || c.Data[key] != ""
+	return key == "" || c.data[key] != ""
 }
 
 // Write gives a source new content. Whoever writes it owns its content. An immutable source has to be recreated.
@@ -117,12 +120,14 @@ func (c *Cluster) Annotate(name sourceref.Source, byOwner bool) {
 	c.storeSource(name, current)
 }
 
+// Relabel replaces the labels of a source.
 func (c *Cluster) Relabel(name sourceref.Source, labels map[string]string) {
 	c.Sources[name].labels = labels
 	c.Logf("%s has the labels %v", name, labels)
 	c.storeSource(name, c.Sources[name])
 }
 
+// Remove deletes a source.
 func (c *Cluster) Remove(name sourceref.Source) {
 	delete(c.Sources, name)
 	c.Logf("%s is deleted", name)
@@ -160,13 +165,14 @@ func (c *Cluster) storeSource(name sourceref.Source, s *source) {
 	c.scheduleRefresh()
 }
 
+// SortedSources returns all sources that exist or have existed, sorted by name.
 func (c *Cluster) SortedSources() []sourceref.Source {
 	return slices.SortedFunc(maps.Keys(c.history), byName)
 }
 
 func sourceAddress(name sourceref.Source) Address { return Address{string(name.Kind), name.Name} }
 
-// scheduleRefresh schedules the periodic sync of each Pod. The model skips these syncs while no source changes.
+// scheduleRefresh schedules the periodic sync of each Pod. The simulator skips these syncs while no source changes.
 func (c *Cluster) scheduleRefresh() {
 	for _, w := range c.SortedWorkloads() {
 		for _, p := range w.Pods {

@@ -26,10 +26,12 @@ type Store map[Address]client.Object
 // Address names an object. Only sources share a name with objects of other namespaces, so their name is qualified.
 type Address struct{ Kind, Name string }
 
+// AddressOf returns where a store keeps an object.
 func AddressOf(object client.Object) Address {
 	return AddressIn(KindOf(object), client.ObjectKeyFromObject(object))
 }
 
+// AddressIn returns where a store keeps the object of a kind with some key.
 func AddressIn(kind string, key client.ObjectKey) Address {
 	if isSource := kind == string(v1alpha1.Secret) || kind == string(v1alpha1.ConfigMap); isSource {
 		return Address{kind, Qualified(key.Name, key.Namespace)}
@@ -37,6 +39,7 @@ func AddressIn(kind string, key client.ObjectKey) Address {
 	return Address{kind, key.Name}
 }
 
+// KindOf returns the kind of an object, or of the items of a list.
 func KindOf(object runtime.Object) string {
 	if metadata, ok := object.(*metav1.PartialObjectMetadata); ok {
 		return metadata.Kind
@@ -47,10 +50,12 @@ func KindOf(object runtime.Object) string {
 	return strings.TrimSuffix(reflect.TypeOf(object).Elem().Name(), "List")
 }
 
+// CopyInto overwrites the target with a deep copy of an object of the same type.
 func CopyInto(target, object client.Object) {
 	reflect.ValueOf(target).Elem().Set(reflect.ValueOf(object.DeepCopyObject()).Elem())
 }
 
+// NotFound is the answer for an object that does not exist.
 func NotFound(name string) error { return apierrors.NewNotFound(schema.GroupResource{}, name) }
 
 // Get implements client.Reader.
@@ -106,6 +111,7 @@ func (s Store) Request(key WorkloadKey) *v1alpha1.KickRequest {
 	return found
 }
 
+// RequestAddress returns where a store keeps a workload's KickRequest.
 func RequestAddress(key WorkloadKey) Address {
 	return Address{"KickRequest", strings.ToLower(string(key.Kind)) + "-" + key.Name}
 }

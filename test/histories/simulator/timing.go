@@ -6,12 +6,12 @@ import (
 
 // Timing says how long each step of a workload and its Pods takes.
 type Timing struct {
-	// Controller is the delay of the workload controller, Pull the time for an image, and InitContainer the run of an init container. Startup
-	// is the time from start to readiness.
+	// Controller is the delay of the workload controller, Pull the time for an image, and InitContainer the run of an init container.
+	// Startup is the time from start to readiness.
 	Controller, Pull, InitContainer, Startup time.Duration
 	// Schedule is how long a Pod has no node. Create is the time from resolving the environment to the start of the container.
 	Schedule, Create time.Duration
-	// PostStart is how long a PostStart hook runs, and Kill the grace period of a hung container.
+	// PostStart is how long a postStart hook runs, and Kill the grace period of a hung container.
 	PostStart, Kill time.Duration
 	// Refresh is the interval of the kubelet's periodic sync.
 	Refresh time.Duration

@@ -17,7 +17,7 @@ import (
 // Tolerance is how far a manager's corrected clock can be wrong: two seconds, and one more for rounding.
 const Tolerance = 3 * time.Second
 
-// Tracer writes what happens in the model into a trace for the judge.
+// Tracer writes what happens in the simulator into a trace for the judge.
 type Tracer struct {
 	judge.Trace
 	c       *Cluster
@@ -29,14 +29,15 @@ type Tracer struct {
 }
 
 func newTracer(c *Cluster) *Tracer {
-	return &Tracer{Trace: judge.Trace{ValueMark: ContentMark, FailedStarts: map[string]time.Time{}}, c: c, serving: map[*Pod]*judge.Serving{}}
+	trace := judge.Trace{ValueMark: ContentMark, FailedStarts: map[string]time.Time{}}
+	return &Tracer{Trace: trace, c: c, serving: map[*Pod]*judge.Serving{}}
 }
 
-// Delayed notes that the model keeps a manager behind by some time.
+// Delayed notes that the simulator keeps a manager behind by some time.
 func (t *Tracer) Delayed(by time.Duration) { t.Lag = max(t.Lag, by+Tolerance) }
 
 func (t *Tracer) sourceWritten(name sourceref.Source) {
-	write := judge.Write{At: t.c.Now, Source: name.String(), Content: t.c.Content(name).Data, BeforePods: len(t.c.Workloads) == 0}
+	write := judge.Write{At: t.c.Now, Source: name.String(), Content: t.c.content(name).data, BeforePods: len(t.c.Workloads) == 0}
 	if t.keepsContentOfHazard(write) {
 		t.Hazard(name)
 	}
@@ -91,6 +92,7 @@ func (t *Tracer) keepsMissedKey(earlier, write judge.Write) bool {
 	})
 }
 
+// Hazard notes that a source has met a documented limit of KICK, which excuses it until its next clean write.
 func (t *Tracer) Hazard(name sourceref.Source) {
 	t.c.Logf("%s meets a hazard", name)
 	t.Hazards = append(t.Hazards, judge.Hazard{At: t.c.Now, Source: name.String()})
@@ -102,6 +104,7 @@ func (t *Tracer) kubeletHazard(name sourceref.Source) {
 	t.Hazards[len(t.Hazards)-1].OfKubelet = true
 }
 
+// Act notes what a user has done to a workload.
 func (t *Tracer) Act(w *Workload, kind judge.ActKind) {
 	t.Acts = append(t.Acts, judge.Act{At: t.c.Now, Workload: w.Key.Name, Kind: kind})
 }
@@ -146,7 +149,9 @@ func (t *Tracer) Stored(before, object client.Object) {
 // trialsStored notes the trials that have passed with a write.
 func (t *Tracer) trialsStored(before, after []v1alpha1.Trial) {
 	for _, trial := range after {
-		known := slices.ContainsFunc(before, func(old v1alpha1.Trial) bool { return old.Name == trial.Name && old.PassedAt.Equal(&trial.PassedAt) })
+		known := slices.ContainsFunc(before, func(old v1alpha1.Trial) bool {
+			return old.Name == trial.Name && old.PassedAt.Equal(&trial.PassedAt)
+		})
 		// A new leader also stores the old results that it finds in the histories of requests.
 		recent := t.c.Now.Sub(trial.PassedAt.Time) <= t.Lag
 		if w := t.c.Workloads[WorkloadKey{trial.Kind, trial.Name}]; w != nil && recent && !known {
@@ -156,6 +161,7 @@ func (t *Tracer) trialsStored(before, after []v1alpha1.Trial) {
 	}
 }
 
+// Printed notes output of KICK, in which the judge searches for values.
 func (t *Tracer) Printed(text string) { t.Output = append(t.Output, text) }
 
 // containerStarted notes a Pod that has read content with which it is never going to be ready.
@@ -180,6 +186,7 @@ func (t *Tracer) readinessChanged(p *Pod) {
 	}
 }
 
+// All returns the state of each workload.
 func (t *Tracer) All() (states []judge.Workload) {
 	for _, w := range t.c.SortedWorkloads() {
 		states = append(states, t.StateOf(w))
@@ -187,23 +194,27 @@ func (t *Tracer) All() (states []judge.Workload) {
 	return states
 }
 
+// AllWithJobs is All with the running Jobs.
 func (t *Tracer) AllWithJobs() []judge.Workload { return append(t.All(), t.c.jobStates()...) }
 
+// StateOf returns a workload as the judge knows it.
 func (t *Tracer) StateOf(w *Workload) judge.Workload {
-	state := judge.Workload{Name: w.Key.Name, RolledOutAt: Latest(w.CompletedAt, w.replacedAt), Paused: w.Spec.Paused, OnDelete: w.Spec.OnDelete}
+	state := judge.Workload{Name: w.Key.Name, RolledOutAt: Latest(w.CompletedAt, w.replacedAt), Paused: w.Spec.Paused}
+	state.OnDelete = w.Spec.OnDelete
 	state.Recreates = w.Spec.Recreate
 	state.WantsPods = w.Spec.Replicas > 0
 	if w.IsDaemonSet() { // Only its controller says how many nodes need a Pod.
 		state.WantsPods = w.status.desired > 0
 	}
-	state.Unsettled = len(w.Pods) != int(w.Spec.Replicas) || CountReady(w.Pods) < len(w.Pods) || slices.ContainsFunc(w.Pods, (*Pod).Outdated)
+	state.Unsettled = len(w.Pods) != int(w.Spec.Replicas) || CountReady(w.Pods) < len(w.Pods) ||
+		slices.ContainsFunc(w.Pods, (*Pod).Outdated)
 	if w.Spec.OnDelete { // A restart replaces no Pod.
 		state.RolledOutAt = t.c.Now
 	}
 	if r := t.c.Objects.Request(w.Key); r != nil {
 		state.Failed = r.Status.Phase == v1alpha1.PhaseFailed
 	}
-	for _, u := range w.Uses() {
+	for _, u := range w.uses() {
 		state.Uses = append(state.Uses, useOf(u))
 	}
 	for _, p := range w.Pods {
@@ -233,7 +244,7 @@ func useOf(u use) judge.Use {
 
 func readsOf(p *Pod) (reads []judge.Read) {
 	for _, r := range p.reads() {
-		reads = append(reads, judge.Read{Use: useOf(r.use), Content: r.Data})
+		reads = append(reads, judge.Read{Use: useOf(r.use), Content: r.data})
 	}
 	return reads
 }

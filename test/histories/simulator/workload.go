@@ -15,6 +15,7 @@ import (
 // ProgressDeadline is the API's default for Deployments.
 const ProgressDeadline = 10 * time.Minute
 
+// WorkloadKey identifies a workload. Outside the first namespace, Name is [Qualified].
 type WorkloadKey struct {
 	Kind v1alpha1.WorkloadKind
 	Name string
@@ -38,7 +39,7 @@ type Workload struct {
 	Pods       []*Pod
 	syncing    bool
 	// nodes holds the node for each ordinal.
-	nodes map[int]*node
+	nodes map[int]*Node
 	// Faulty holds the ordinals whose Pods crash with any content, and fragile is the one that a defect InOnePod affects.
 	Faulty  map[int]bool
 	Fragile int
@@ -66,6 +67,7 @@ type Workload struct {
 	OnRestart func()
 }
 
+// WorkloadSpec is what users and tools set in a workload.
 type WorkloadSpec struct {
 	ID        TemplateID
 	Replicas  int32 // of a DaemonSet: the number of nodes
@@ -111,7 +113,7 @@ func (c *Cluster) Create(kind v1alpha1.WorkloadKind, name string, spec WorkloadS
 	key := WorkloadKey{kind, name}
 	w := &Workload{
 		Cluster: c, Key: key, UID: types.UID(c.NextID()), generation: 1, created: c.Second(), Labels: map[string]string{"app": "web"},
-		Spec: spec, Timing: timing, nodes: map[int]*node{}, Faulty: map[int]bool{}, Fragile: fragileOrdinal(key.Kind),
+		Spec: spec, Timing: timing, nodes: map[int]*Node{}, Faulty: map[int]bool{}, Fragile: fragileOrdinal(key.Kind),
 	}
 	c.Workloads[key] = w
 	c.Logf("%s is created as %+v", key, spec)
@@ -175,7 +177,7 @@ func (w *Workload) WriteBack(manager, stamp string, replicas int32) {
 	})
 }
 
-// Restart applies the patch by which a manager of KICK sets the RestartedAt annotation.
+// Restart applies the patch by which a manager of KICK sets the restartedAt annotation.
 func (w *Workload) Restart(by, stamp string) {
 	w.Cluster.Trace.patched(by, w)
 	w.stampedAt = w.Cluster.Now
@@ -218,8 +220,8 @@ func (w *Workload) Store() {
 func (w *Workload) LackingSources() (lacking []sourceref.Source) {
 	for _, p := range w.Live() {
 		for _, read := range p.reads() {
-			current := w.Cluster.Content(read.use.source).Data
-			if current != nil && !maps.Equal(read.use.partOf(read.Data), read.use.partOf(current)) {
+			current := w.Cluster.content(read.use.source).data
+			if current != nil && !maps.Equal(read.use.partOf(read.data), read.use.partOf(current)) {
 				lacking = append(lacking, read.use.source)
 			}
 		}
@@ -227,6 +229,8 @@ func (w *Workload) LackingSources() (lacking []sourceref.Source) {
 	return lacking
 }
 
+// BuiltinKinds are the kinds of workloads that Kubernetes has.
 var BuiltinKinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
 
+// AllKinds adds Argo Rollouts to BuiltinKinds.
 var AllKinds = append(slices.Clone(BuiltinKinds), v1alpha1.ArgoRollout)

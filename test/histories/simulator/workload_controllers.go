@@ -104,7 +104,8 @@ func (w *Workload) ensureRevision() *revision {
 		return nil
 	}
 	if found == nil {
-		found = &revision{name: w.Key.Name + "-" + w.Cluster.NextID(), ID: w.inTemplate(w.Spec.ID), template: w.template(), createdAt: w.Cluster.Now}
+		name := w.Key.Name + "-" + w.Cluster.NextID()
+		found = &revision{name: name, ID: w.inTemplate(w.Spec.ID), template: w.template(), createdAt: w.Cluster.Now}
 		w.revisions = append(w.revisions, found)
 		w.status.failedAt = time.Time{}
 	}

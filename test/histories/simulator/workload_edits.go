@@ -10,19 +10,24 @@ import (
 
 // This file has what users do to workloads.
 
+// ScaleTo sets the replicas.
 func (w *Workload) ScaleTo(replicas int32) {
 	w.UpdateSpec(func(s *WorkloadSpec) { s.Replicas = replicas })
 }
 
+// ScaleToZero stops all Pods.
 func (w *Workload) ScaleToZero() { w.UpdateSpec(func(spec *WorkloadSpec) { spec.Replicas = 0 }) }
 
+// DeployNextImage deploys an image that works.
 func (w *Workload) DeployNextImage() { w.UpdateSpec(func(spec *WorkloadSpec) { spec.ID.Image++ }) }
 
+// LabelAsCanary sets the label with which a workload goes first.
 func (w *Workload) LabelAsCanary() {
 	w.Labels = labels.Merge(w.Labels, labels.Set{v1alpha1.CanaryLabel: "true"})
 	w.Store()
 }
 
+// PauseRollouts is kubectl rollout pause.
 func (w *Workload) PauseRollouts() { w.UpdateSpec(func(spec *WorkloadSpec) { spec.Paused = true }) }
 
 // DeployUnready deploys an image whose Pods never become ready. With a rolling update, old Pods keep serving.
@@ -39,6 +44,7 @@ func (w *Workload) TakeDown() {
 	}
 }
 
+// DeployAndGoDown deploys an image that never becomes ready, and then loses the old Pods too.
 func (w *Workload) DeployAndGoDown() {
 	w.DeployUnready()
 	w.Cluster.Advance(time.Second)

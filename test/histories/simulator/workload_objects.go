@@ -25,7 +25,8 @@ func (w *Workload) selector() *metav1.LabelSelector {
 	return &metav1.LabelSelector{MatchLabels: w.podLabels()}
 }
 
-var stampFields = metav1.NewFieldsV1(`{"f:spec":{"f:template":{"f:metadata":{"f:annotations":{"f:` + v1alpha1.RestartedAtAnnotation + `":{}}}}}}`)
+var stampFields = metav1.NewFieldsV1(
+	`{"f:spec":{"f:template":{"f:metadata":{"f:annotations":{"f:` + v1alpha1.RestartedAtAnnotation + `":{}}}}}}`)
 
 // object is the workload as the API server returns it.
 func (w *Workload) object() client.Object {
@@ -48,7 +49,8 @@ func (w *Workload) object() client.Object {
 	}
 	if !w.stampedAt.IsZero() && !w.IsArgoRollout() && !w.Cluster.Chart.owns(w) { // Beside a server-side apply, KICK gives the field up.
 		meta.ManagedFields = append(meta.ManagedFields, metav1.ManagedFieldsEntry{
-			Manager: v1alpha1.FieldManager, Operation: metav1.ManagedFieldsOperationUpdate, Time: new(InSeconds(w.stampedAt)), FieldsV1: stampFields,
+			Manager: v1alpha1.FieldManager, Operation: metav1.ManagedFieldsOperationUpdate, Time: new(InSeconds(w.stampedAt)),
+			FieldsV1: stampFields,
 		})
 	}
 	switch w.Key.Kind {
@@ -131,9 +133,9 @@ func (w *Workload) daemonSet(meta metav1.ObjectMeta) *appsv1.DaemonSet {
 		ObjectMeta: meta,
 		Spec:       appsv1.DaemonSetSpec{Selector: w.selector(), Template: w.template()},
 		Status: appsv1.DaemonSetStatus{
-			ObservedGeneration: w.status.observedGeneration, DesiredNumberScheduled: w.status.desired, CurrentNumberScheduled: w.status.replicas,
-			UpdatedNumberScheduled: w.status.updated, NumberReady: w.status.ready, NumberAvailable: w.status.ready,
-			NumberMisscheduled: w.status.misscheduled,
+			ObservedGeneration: w.status.observedGeneration, DesiredNumberScheduled: w.status.desired,
+			CurrentNumberScheduled: w.status.replicas, UpdatedNumberScheduled: w.status.updated,
+			NumberReady: w.status.ready, NumberAvailable: w.status.ready, NumberMisscheduled: w.status.misscheduled,
 		},
 	}
 	d.Spec.UpdateStrategy.Type = appsv1.RollingUpdateDaemonSetStrategyType

@@ -121,6 +121,7 @@ func podsOf(pods []*Pod, r *revision) []*Pod {
 	return found
 }
 
+// CountReady counts the ready Pods.
 func CountReady(pods []*Pod) int {
 	n := 0
 	for _, p := range pods {

@@ -1,10 +1,9 @@
+// Package must ends a test helper on an error that only a mistake in the test can cause.
 package must
 
-import (
-	"encoding/json"
-)
+import "encoding/json"
 
-// Value panics on an error, which would be a mistake in the model.
+// Value returns the value, and panics if there is an error.
 func Value[T any](value T, err error) T {
 	if err != nil {
 		panic(err)
@@ -12,4 +11,5 @@ func Value[T any](value T, err error) T {
 	return value
 }
 
-func JSON(value any) []byte { return Value(json.Marshal(value)) }
+// JSON encodes a value.
+func JSON[T any](value T) []byte { return Value(json.Marshal(value)) }

@@ -45,7 +45,7 @@ func TestTheOnlyNamespaceOfAClusterPolicyGetsItsWholeLimit(t *testing.T) {
 	crashingTenant(t, 10, metav1.LabelSelector{MatchLabels: map[string]string{"team": "tenant"}}).expectRestarts(10)
 }
 
-func TestAWaitingRestartLearnsThatTheHoldersHaveStalled(t *testing.T) {
+func TestAWaitingRestartLearnsThatTheRestartsWithTheSlotsHaveStalled(t *testing.T) {
 	s := crashingTenant(t, 3, metav1.LabelSelector{})
 	s.rotate("2")
 	s.c.Advance(3 * time.Minute)
