@@ -4,7 +4,9 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,10 +17,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -44,33 +46,42 @@ func newReader(ctx context.Context) manual.Reader {
 	return reader
 }
 
-// setup is what a guide can leave behind for the next one: the reader's files, and the objects of the example with their settings.
-// It has no values of Secrets and ConfigMaps, because the guides exist to change those.
-func setup(ctx context.Context, reader manual.Reader) map[string]any {
+// setup is what a guide can leave behind for the next one. It has no values of Secrets and ConfigMaps, because the guides exist to change
+// those.
+type setup struct {
+	Files []string
+	// Objects holds the settings of each object of the example, by its type and name.
+	Objects     map[string]settings
+	Policies    map[string]v1alpha1.KickPolicySpec
+	Deployments map[string]appsv1.DeploymentSpec
+}
+
+type settings struct{ Labels, Annotations string }
+
+func setupOf(ctx context.Context, reader manual.Reader) setup {
 	GinkgoHelper()
 	files, err := filepath.Glob(filepath.Join(reader.Folder, "[^.]*"))
 	Expect(err).NotTo(HaveOccurred())
-	found := map[string]any{"files": files}
-	for _, kind := range []schema.GroupVersionKind{
-		v1alpha1.GroupVersion.WithKind("KickPolicy"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
-		batchv1.SchemeGroupVersion.WithKind("Job"), corev1.SchemeGroupVersion.WithKind("Secret"),
-		corev1.SchemeGroupVersion.WithKind("ConfigMap"),
-	} {
-		var list unstructured.UnstructuredList
-		list.SetGroupVersionKind(kind)
-		Expect(k8s.List(ctx, &list, client.InNamespace(reader.Namespace))).To(Succeed())
-		for _, object := range list.Items {
-			annotations := map[string]string{}
-			for key, value := range object.GetAnnotations() {
-				if !writtenByPrograms.MatchString(key) {
-					annotations[key] = value
-				}
+	found := setup{files, map[string]settings{}, map[string]v1alpha1.KickPolicySpec{}, map[string]appsv1.DeploymentSpec{}}
+	policies := &v1alpha1.KickPolicyList{}
+	deployments := &appsv1.DeploymentList{}
+	for _, list := range []client.ObjectList{policies, deployments, &batchv1.JobList{}, &corev1.SecretList{}, &corev1.ConfigMapList{}} {
+		Expect(k8s.List(ctx, list, client.InNamespace(reader.Namespace))).To(Succeed())
+		Expect(meta.EachListItem(list, func(item runtime.Object) error {
+			object := item.(client.Object)
+			maps.DeleteFunc(object.GetAnnotations(), func(key, _ string) bool { return writtenByPrograms.MatchString(key) })
+			found.Objects[fmt.Sprintf("%T %s", object, object.GetName())] = settings{
+				Labels: labels.Set(object.GetLabels()).String(), Annotations: labels.Set(object.GetAnnotations()).String(),
 			}
-			unstructured.RemoveNestedField(object.Object, "spec", "template", "metadata", "annotations") // Each restart changes these.
-			found[kind.Kind+"/"+object.GetName()] = map[string]any{
-				"labels": labels.Set(object.GetLabels()).String(), "annotations": annotations, "spec": object.Object["spec"],
-			}
-		}
+			return nil
+		})).To(Succeed())
+	}
+	for _, policy := range policies.Items {
+		found.Policies[policy.Name] = policy.Spec
+	}
+	for _, deployment := range deployments.Items {
+		deployment.Spec.Template.Annotations = nil // Each restart changes these.
+		found.Deployments[deployment.Name] = deployment.Spec
 	}
 	return found
 }
@@ -100,11 +111,11 @@ var _ = Describe("The manual", func() {
 		const quickstart = "docs/quickstart.md"
 		beginning, cleanUp, _ := strings.Cut(read(quickstart), "Clean up\n")
 		follow(quickstart, beginning)
-		afterQuickstart := setup(ctx, reader)
+		afterQuickstart := setupOf(ctx, reader)
 		for _, guide := range guides {
 			follow(guide, read(guide))
 			// So each guide begins as it does for a reader who skips the guides before it.
-			Expect(setup(ctx, reader)).To(BeComparableTo(afterQuickstart), "%s has to undo its settings", guide)
+			Expect(setupOf(ctx, reader)).To(BeComparableTo(afterQuickstart), "%s has to undo its settings", guide)
 		}
 		follow(quickstart, cleanUp)
 	}, NodeTimeout(6*pollTimeout))
