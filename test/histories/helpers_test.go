@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 	switch {
 	case *allHistories, !usesDefaults():
 	case testing.Short():
-		must.Value("rapid.checks", flag.Set("rapid.checks", "3"))
+		must.Value("rapid.checks", flag.Set("rapid.checks", "15")) // With -short, rapid plays a fifth.
 	default:
 		must.Value("rapid.checks", flag.Set("rapid.checks", "14"))
 	}

@@ -41,6 +41,9 @@ func checkPromises(t *testing.T, hostile bool) {
 		}
 		g.PlayAftermath(t)
 	})
+	if histories == 0 {
+		t.Fatal("no history was played: with -short, set -rapid.checks to at least 5")
+	}
 	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)
 	t.Logf("%d histories with a limit that is judged, %d with a proceed, %d with a wreck", limited, proceeds, wrecks)
