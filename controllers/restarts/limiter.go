@@ -67,7 +67,7 @@ func (l *concurrencyLimiter) countRunningLocked(key workload.Key, spec gate.Slot
 	l.waiting.remove(key)
 	before := l.slots[key]
 	l.setSlotLocked(key, grantedSlot{spec: spec, started: true, patchedAt: before.patchedAt})
-	if spec.Stalled && !before.spec.Stalled { // Their messages have to say so.
+	if spec.Stalled && !before.spec.Stalled { // The messages of the waiting workloads have to say so.
 		l.enqueueWorkloads(l.waiting.with(l.usage.BlockedByStalled)...)
 	}
 }
@@ -84,8 +84,8 @@ func (l *concurrencyLimiter) acquireOrReuse(key workload.Key, spec gate.SlotSpec
 }
 
 // acquireOrRecheck is like acquireOrReuse, but always checks the limits again for a workload that has started a restart with its slot. It
-// is for a workload that may not be in a rollout of KICK's, and may have got that slot beyond the limit: its failed rollout has recovered,
-// or a new leader has taken a deploy for a restart.
+// is for a workload that might hold its slot beyond the limit, without a restart by KICK. For example, its failed rollout has recovered,
+// or a new leader has mistaken a deploy for a restart.
 func (l *concurrencyLimiter) acquireOrRecheck(key workload.Key, spec gate.SlotSpec) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -105,7 +105,7 @@ func (l *concurrencyLimiter) grantOrWaitLocked(key workload.Key, spec gate.SlotS
 	return ""
 }
 
-// revokeIfOverLimitLocked takes back an unused slot for which the limits have no room any more, and puts the workload at the front of the
+// revokeIfOverLimitLocked takes back an unused slot that the limits no longer allow, and puts the workload at the front of the
 // waiting list. A running restart can join a pool after the slot was handed out, for example under a new policy.
 func (l *concurrencyLimiter) revokeIfOverLimitLocked(key workload.Key) {
 	held, granted := l.slots[key]

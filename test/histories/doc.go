@@ -10,6 +10,7 @@
 //	judge         checks KICK's promises from the trace alone
 //	soak          the command that plays random histories with new seeds
 //
-// The other tests are fixed histories. To write one, start with newScenario in helpers_test.go; partition_test.go is a short example.
-// The judge checks every history at its end. CONTRIBUTING.md has the commands that replay a seed and update the files in testdata.
+// The other tests are fixed histories. To write one, start with newScenario in helpers_test.go. partition_test.go is a short example,
+// and broken_pod_test.go has bad values and canaries. The judge checks every history at its end. CONTRIBUTING.md has the commands that
+// replay a seed and update the files in testdata.
 package histories

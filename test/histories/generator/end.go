@@ -11,7 +11,8 @@ import (
 )
 
 // end stops the faults and opens the gates. It writes no source that has good content, because a further change would hide a loss. Neither
-// does it touch an open policy, because that would hide a missing requeue. Only a history with a wreck does both.
+// does it touch an open policy, because that would hide a missing requeue.
+// Only a history with a workload that stays broken does both.
 func (g *Generator) end() {
 	c := g.c
 	c.FailOneIn = 0

@@ -17,6 +17,6 @@
 //	Economy       economy.go   Every restart has a cause of its own.
 //	Quiet         quiet.go     KICK writes nothing at rest, and never shows a value.
 //
-// The only excuse is a Hazard, which the simulator notes when it injects a limit of the manual. The clean profile injects none.
+// The only excuse is a Hazard, which the simulator notes when it injects a documented limitation of KICK. Clean histories have none.
 // README.md has the exact conditions of each promise.
 package judge

@@ -32,6 +32,9 @@ func (c *Cluster) Logf(format string, args ...any) {
 // RecentLog returns the end of the journal.
 func (c *Cluster) RecentLog() string {
 	var lines []string
+	if len(c.lines) > *storyLines {
+		lines = append(lines, fmt.Sprintf("(add -story=%d to see all events)", len(c.lines)))
+	}
 	for _, line := range c.lines[max(0, len(c.lines)-*storyLines):] {
 		lines = append(lines, line())
 	}

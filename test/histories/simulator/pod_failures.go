@@ -10,12 +10,20 @@ import (
 
 // This file simulates the ways in which a Pod fails. To add one, follow the way with the same cause:
 //
-//   - Content that the container has read: add a Defect, and act on it in crashOnBadContent or in misconfigured. Add it to HasDefect, so
-//     that the generator repairs it, and to Broken, from which the judge learns of it.
+//   - Content that the container has read: add a Defect. A crash belongs in crashOnBadContent, and a Pod that never becomes ready in
+//     misconfigured. For a Pod that turns unready later, schedule SetReady(false) in Pod.start, and keep Pod.probe from undoing it.
 //   - The Pod template, such as a missing image: add a field to TemplateID, show it in templateOf, and follow failPull.
 //   - Chance: add a method of Pod, such as Crash or FailProbe.
 //
-// KICK sees only what pod_objects.go renders of the Pod. Random histories get the failure once an action of the package generator draws it.
+// A new Defect may also belong in these lists:
+//
+//   - HasDefect, so that the generator repairs the value.
+//   - Broken, if the defect shows within a canary's soak time, which is 15 seconds in the random histories. The judge blames KICK for each
+//     success with a broken Pod, and KICK cannot foresee a later failure.
+//   - blocksStatefulSet and Tracer.containerStarted, if the Pod never becomes ready.
+//   - The draws with the label "flaw" in the package generator: rotate, rotateAndScale and addCopies.
+//
+// KICK sees only what pod_objects.go renders of a Pod.
 
 // Defect is the suffix of a value that containers cannot work with.
 type Defect string
