@@ -99,3 +99,17 @@ func TestProceedPassesACanaryWhoseRequestWasDeletedDuringItsSoak(t *testing.T) {
 	s.c.Advance(time.Minute)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
+
+func TestAnExpiredRequestLetsARevertCauseOnlyOneLateRestart(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.runSinglePod(simulator.CopyingSidecar)
+	s.revertUnderSuspension(func() {})
+	for range 2 {
+		s.c.Advance(48 * time.Hour)
+		s.crashApplication()
+		s.c.Advance(time.Minute)
+		s.replaceLeader()
+		s.c.Advance(time.Hour)
+		s.expectRestarts(1)
+	}
+}

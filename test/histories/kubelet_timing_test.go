@@ -247,3 +247,45 @@ func TestAPodThatHasWaitedForAKeyWithTwoValuesIsRestarted(t *testing.T) {
 		s.expectRestarts(1)
 	})
 }
+
+// revertUnderSuspension changes the Secret for long enough that the kubelet refreshes its volume, and then changes it back.
+func (s *scenario) revertUnderSuspension(meanwhile func()) {
+	s.suspend(true)
+	s.rotate("2")
+	s.c.Advance(5 * time.Minute)
+	meanwhile()
+	s.c.Advance(time.Minute)
+	s.rotate("1")
+	s.c.Advance(5 * time.Minute)
+	s.suspend(false)
+}
+
+// crashApplication crashes the last container of the only Pod.
+func (s *scenario) crashApplication() {
+	p := s.w.Live()[0]
+	p.Crash(p.Containers[len(p.Containers)-1])
+}
+
+func TestAContainerThatGotRevertedContentFromASidecarIsRestarted(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(simulator.CopyingSidecar)
+		s.revertUnderSuspension(s.crashApplication)
+		if len(s.w.LackingSources()) == 0 {
+			s.Fatal("the application has not kept the reverted content")
+		}
+		s.expectOneRestartFixes()
+	})
+}
+
+func TestARevertRestartsNoPodWithASidecarWhoseContainersKeptRunning(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.runSinglePod(simulator.CopyingSidecar)
+		s.revertUnderSuspension(func() {})
+		s.crashApplication() // The request has ended, and still shows that the revert needs no restart.
+		s.c.Advance(time.Minute)
+		s.replaceLeader()
+		s.c.Advance(time.Hour)
+		s.expectRestarts(0)
+		s.expectFresh()
+	})
+}

@@ -13,6 +13,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -167,7 +168,31 @@ var _ = Describe("An upgrade from an earlier commit", Serial, longSpec, func() {
 		Entry("from e1494f8e", "e1494f8e", NodeTimeout(pollTimeout*10)),
 		Entry("from d6ca5bd9", "d6ca5bd9", NodeTimeout(pollTimeout*10)),
 		Entry("from 435206db", "435206db", NodeTimeout(pollTimeout*10)),
+		Entry("from 20b03c7e", "20b03c7e", NodeTimeout(pollTimeout*10)),
 	)
+
+	It("from 20b03c7e restarts no Pod with a mounted Secret whose change was reverted", func(ctx SpecContext) {
+		home := installPrevious(ctx, "20b03c7e")
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", secretVolume("db"), func(t *corev1.PodTemplateSpec) {
+			t.Spec.Containers = append(t.Spec.Containers, corev1.Container{Name: "log", Image: "app"})
+		})
+		adoptConsumers(ctx, func(p *v1alpha1.KickPolicySpec) { p.Suspend = true }, source, web)
+		nextSecond()
+		rewrite(ctx, source, "2")
+		waitForPhase(ctx, v1alpha1.PhaseWaitingForGate, web)
+		rewrite(ctx, source, "1")
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, web)
+		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
+		Expect(k8s.Delete(ctx, existingRequest(ctx, web))).To(Succeed()) // So the new leader has only the ledger and the Pod.
+
+		helm(ctx, "upgrade", release, chart, "--namespace", home, "--server-side=true", "--force-conflicts", "--reset-then-reuse-values")
+		Eventually(managerContainers).WithContext(ctx).WithArguments(home).ShouldNot(ContainSubstring(previousImage))
+		barrier(ctx, namespace)
+		pluginOutput(ctx, "wait", "deployment/web", "-n", namespace, "--strict", "--timeout", pollTimeout.String())
+		expectRestarts(ctx, 0, web)
+	}, NodeTimeout(pollTimeout*10))
 
 	It("keeps a skipped trial of d6ca5bd9", func(ctx SpecContext) {
 		home := installPrevious(ctx, "d6ca5bd9")

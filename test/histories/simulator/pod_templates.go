@@ -37,6 +37,8 @@ const (
 	unmounted
 	// byAPI is a read from the API server at the start of the container. No template shows it.
 	byAPI
+	// fromSidecar is a read, at the start of the container, of a sidecar's copy of a volume. No template shows it.
+	fromSidecar
 )
 
 // use is one reference from a container to a source. Templates are built from uses, so that the expected content of a container does not
@@ -110,10 +112,17 @@ var PodLayouts = []podLayout{
 		{"app", DB, envFrom, "", false}, {"app", Config, envFrom, "", false}, {"app", Mail, envFrom, "", false},
 		{"app", tls, wholeVolume, "", false}, {"app", features, wholeVolume, "", false},
 	}},
+	CopyingSidecar: {sidecars: []string{"copy"}, Apps: []string{"app"}, uses: []use{
+		{"copy", DB, wholeVolume, "", false}, {"app", DB, fromSidecar, "", false},
+	}},
 }
 
-// FiveSources is the only layout with the sources tls and features.
-const FiveSources = 11
+const (
+	// FiveSources is the only layout with the sources tls and features.
+	FiveSources = 11
+	// CopyingSidecar is the only layout in which one container passes a source on to another.
+	CopyingSidecar = 12
+)
 
 func (s podLayout) containers() []string { return slices.Concat(s.inits, s.sidecars, s.Apps) }
 
@@ -190,7 +199,7 @@ func (w *Workload) templateOf(id TemplateID) corev1.PodTemplateSpec {
 		spec.Containers = append(spec.Containers, c)
 	}
 	for i, u := range s.uses {
-		if !u.environment() {
+		if !u.environment() && u.mode != fromSidecar {
 			spec.Volumes = append(spec.Volumes, corev1.Volume{Name: fmt.Sprintf("v%d", i), VolumeSource: u.volume()})
 		}
 	}
@@ -199,7 +208,7 @@ func (w *Workload) templateOf(id TemplateID) corev1.PodTemplateSpec {
 
 // applyTo adds the use to the container it belongs to.
 func (u use) applyTo(c *corev1.Container, volume string) {
-	if u.container != c.Name {
+	if u.container != c.Name || u.mode == fromSidecar {
 		return
 	}
 	name := corev1.LocalObjectReference{Name: u.source.Name}
