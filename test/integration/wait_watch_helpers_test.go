@@ -3,12 +3,14 @@
 package integration
 
 import (
+	"bytes"
 	"context"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -129,6 +131,34 @@ type longWait struct {
 	// err is set once ended is closed.
 	ended chan struct{}
 	err   error
+	// With stopsAtRemoval, the wait does not continue from its report of a removal until afterRemoval is closed.
+	stopsAtRemoval atomic.Bool
+	afterRemoval   chan struct{}
+}
+
+// removalReport ends each report of a removal.
+const removalReport = "in case it is being replaced"
+
+// Write is the terminal of the wait.
+func (w *longWait) Write(text []byte) (int, error) {
+	written, err := w.output.Write(text)
+	if w.stopsAtRemoval.Load() && bytes.Contains(text, []byte(removalReport)) {
+		<-w.afterRemoval
+	}
+	return written, err
+}
+
+// inGap lets the wait see the cluster between two writes. The wait stands still meanwhile, so the second write may take any time.
+func (w *longWait) inGap(ctx context.Context, remove, restore func()) {
+	GinkgoHelper()
+	w.stopsAtRemoval.Store(true)
+	defer close(w.afterRemoval)
+	remove()
+	Eventually(func() []byte {
+		Expect(w.ended).NotTo(BeClosed(), "the wait has ended in the gap")
+		return w.output.Contents()
+	}).WithContext(ctx).Should(ContainSubstring(removalReport))
+	restore()
 }
 
 type waitForm func(context.Context, *session.Session, wait.Options) error
@@ -136,13 +166,16 @@ type waitForm func(context.Context, *session.Session, wait.Options) error
 // startLongWait returns when the wait has printed what it waits for. The empty user is the administrator.
 func startLongWait(ctx context.Context, user string, podWatch watchState, form waitForm) *longWait {
 	GinkgoHelper()
-	w := &longWait{watchProxy: &watchProxy{upstream: forwarder(), podWatch: podWatch}, output: gbytes.NewBuffer(), ended: make(chan struct{})}
+	w := &longWait{
+		watchProxy: &watchProxy{upstream: forwarder(), podWatch: podWatch}, output: gbytes.NewBuffer(),
+		ended: make(chan struct{}), afterRemoval: make(chan struct{}),
+	}
 	server := httptest.NewServer(w.watchProxy)
 	flags := &genericclioptions.ConfigFlags{KubeConfig: new(os.DevNull), APIServer: &server.URL, Impersonate: &user}
 	cluster, err := connection.Open(flags, "test")
 	Expect(err).NotTo(HaveOccurred())
 	cluster.KickNamespace = kickNamespace
-	s := &session.Session{Cluster: cluster, Console: session.Console{IOStreams: genericiooptions.IOStreams{Out: w.output, ErrOut: w.output}}}
+	s := &session.Session{Cluster: cluster, Console: session.Console{IOStreams: genericiooptions.IOStreams{Out: w, ErrOut: w}}}
 	running, interrupt := context.WithCancel(ctx)
 	go func() {
 		defer close(w.ended)

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
@@ -56,16 +58,22 @@ func (s *Source) difference(key string) Kind {
 	}
 }
 
-// checkLostValues notes each copy that had an expected value in the last snapshot, and has been changed or deleted since.
+// checkLostValues notes each copy that had an expected value, and has since been changed, or removed for longer than RemovalGrace.
 func (c *check) checkLostValues(copies []Source) {
 	current := map[Key]Source{}
 	for _, source := range copies {
 		current[source.Key] = source
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(c.Memory.copies), func(a, b Key) int { return cmp.Compare(a.Namespace, b.Namespace) }) {
-		source := current[key]
-		if lost := slices.DeleteFunc(slices.Clone(c.Memory.copies[key].expected), source.hasExpected); len(lost) > 0 {
-			c.note(Finding{Kind: LostValue, Source: key, Keys: lost})
+	mayReturn := c.Memory.parts.Recent()
+	for _, name := range byNamespace(sets.KeySet(c.Memory.copies)) {
+		source := current[name]
+		kept := func(key string) bool { return source.hasExpected(key) || mayReturn.Has(copyPart{copy: name, key: key}) }
+		if lost := slices.DeleteFunc(slices.Clone(c.Memory.copies[name].expected), kept); len(lost) > 0 {
+			c.note(Finding{Kind: LostValue, Source: name, Keys: lost})
 		}
 	}
+}
+
+func byNamespace(copies sets.Set[Key]) []Key {
+	return slices.SortedFunc(maps.Keys(copies), func(a, b Key) int { return cmp.Compare(a.Namespace, b.Namespace) })
 }

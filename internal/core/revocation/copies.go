@@ -9,9 +9,13 @@ import (
 
 // checkCopies checks each copy of the named source, by value or by time, and then its Pods.
 func (c *check) checkCopies(scan Scan) {
+	incomplete := c.checkRemovals(&scan)
 	c.checkLostValues(scan.Sources)
 	for n := range scan.Sources {
 		source := &scan.Sources[n]
+		if incomplete.Has(source.Key) {
+			continue
+		}
 		replaced := source.Rotation.State != sourcerecord.NotReplaced
 		if !replaced {
 			c.note(Finding{Kind: NotChanged, Source: source.Key})

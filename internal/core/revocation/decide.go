@@ -104,7 +104,7 @@ func Decide(goal Goal, memory Memory, snapshot Snapshot) Decision {
 		c.note(Finding{Kind: MisspeltDeclaration, Detail: declaration})
 	}
 	c.Memory.started = true
-	c.Memory.clean = !c.Findings.Has(OldValueFound, CopyMissing, KeyMissing, OtherValue, NotChanged)
+	c.Memory.clean = !c.Findings.Has(OldValueFound, JustRemoved, CopyMissing, KeyMissing, OtherValue, NotChanged)
 	if goal.byTime() && !c.Findings.Has(Restored) {
 		if c.Memory.awaited.update(snapshot.Copies.Sources, c.Findings) {
 			c.Result = Recheck

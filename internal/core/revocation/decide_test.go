@@ -31,9 +31,9 @@ func TestAWaitByValue(t *testing.T) {
 		"a final newline":          {[]edit{compares(credential.FinalNewline)}, Mismatch, []Kind{FinalNewline}},
 		"another encoding":         {[]edit{compares(credential.Encoding)}, Mismatch, []Kind{OtherEncoding}},
 		"a misspelt source":        {[]edit{unlisted}, Mismatch, []Kind{SourceNotFound}},
-		"a source being recreated": {[]edit{beforeChange, missing}, Pending, []Kind{CopyMissing, SourceGone}},
+		"a source being recreated": {[]edit{beforeChange, missing, all(missing, later)}, Pending, []Kind{CopyMissing, SourceGone}},
 		"a rollback":               {[]edit{state(podreport.Old), beforeChange}, RolledBack, []Kind{LostValue, OtherValue}},
-		"a deletion":               {[]edit{state(podreport.Old), unlisted}, RolledBack, []Kind{LostValue, SourceGone}},
+		"a deletion":               {[]edit{state(podreport.Old), unlisted, all(unlisted, later)}, RolledBack, []Kind{LostValue, SourceGone}},
 		"a running restart":        {[]edit{unfinished}, Pending, []Kind{RestartUnfinished}},
 		"an older template":        {[]edit{switching}, Pending, []Kind{OlderTemplate}},
 		"an immutable source":      {[]edit{all(cached, state(podreport.Assumed))}, CannotVerify, []Kind{PodsAssumed}},
@@ -76,7 +76,7 @@ func TestAStrictWaitByTime(t *testing.T) {
 		"an older template":       {[]edit{all(recorded, switching)}, Pending, []Kind{OlderTemplate}},
 		"a restore of etcd":       {[]edit{waiting, all(recorded, version("10"))}, RolledBack, []Kind{Restored}},
 		"a restore, then a label": {[]edit{waiting, all(written(100), recorded, version("30"))}, RolledBack, []Kind{Restored}},
-		"a restore without it":    {[]edit{waiting, unlisted}, Pending, []Kind{SourceGone}},
+		"a restore without it":    {[]edit{waiting, unlisted, all(unlisted, later)}, Pending, []Kind{SourceGone}},
 	})
 }
 

@@ -109,6 +109,9 @@ func beforeChange(l *look) {
 	l.Places = 1
 }
 
+// later is the end of RemovalGrace, after a snapshot at the default time.
+func later(l *look) { seenAt(1000 + int(RemovalGrace.Seconds()))(l) }
+
 func asIs(*look)          {}
 func byFlux(l *look)      { l.source.Timestamps.MergingWriter = "kustomize-controller" }
 func noTimestamp(l *look) { l.source.Timestamps.Present = false }

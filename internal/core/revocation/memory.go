@@ -32,6 +32,7 @@ type Memory struct {
 	// started is true after this command's first snapshot. clean is true if its last snapshot had no source with an old value.
 	started, clean bool
 	copies         map[Key]copyMemory
+	parts          Removals[copyPart]
 	awaited        awaitedWrites
 	// searched holds the versions of the last search, except those of the places.
 	searched map[Key]string
@@ -63,7 +64,7 @@ type SeenOwner struct {
 
 // copyMemory is what one command remembers of a copy of the named source. A retry may expect other values, so it starts without.
 type copyMemory struct {
-	// expected are the keys that had their expected values in the last snapshot. unexpected is the last version that lacked one.
+	// expected are the keys that had their expected values at the last check. unexpected is the last version that lacked one.
 	expected   []string
 	unexpected OldVersion
 	// version and changedAt are those of the last snapshot in which the copy existed.
