@@ -271,13 +271,6 @@ func withNamespaceShop() client.WithWatch {
 	return fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}).Build()
 }
 
-func TestAWatchRefusesANamespaceThatDoesNotExist(t *testing.T) {
-	s := plugintest.NewSession(withNamespaceShop(), time.Unix(0, 0), &bytes.Buffer{}, &bytes.Buffer{}).InNamespace("shpo")
-	if err := showStatus(t.Context(), s, statusOptions{watch: true, format: formatText}, nil); err == nil || !strings.Contains(err.Error(), "shpo was not found") {
-		t.Error(err)
-	}
-}
-
 func TestTheShortenedNameOfARequestNamesItsWorkload(t *testing.T) {
 	long := strings.Repeat("a", 250)
 	r := plugintest.Request(long, v1alpha1.PhaseWaitingForGate)

@@ -3,6 +3,7 @@ package kubectl
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
 )
@@ -35,6 +37,15 @@ func newTimeline(p *plugin) *cobra.Command {
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session.Session, arguments []string) error {
 			in := namespaces.selected(s.Namespace)
+			lists, unlisted := s.RequestsIn(ctx, in)
+			if len(lists) == 0 {
+				return unlisted
+			}
+			listed := slices.Sorted(maps.Keys(lists))
+			warnOfMissing(s, s.MissingNamespaces(ctx, in, lists))
+			if unlisted != nil {
+				in = connection.Namespaces{Names: listed}
+			}
 			s = s.InNamespace(cmp.Or(cmp.Or(in.Names...), s.Namespace))
 			filter, err := newRequestFilter(ctx, s, filterInput{
 				command: "timeline", arguments: arguments, selector: selector, namespaces: in,
@@ -43,16 +54,12 @@ func newTimeline(p *plugin) *cobra.Command {
 				return err
 			}
 			filter.inHistory = true
-			lists, err := s.RequestsIn(ctx, in)
-			if err != nil {
-				return err
-			}
 			policies, _, _ := s.ReadablePolicies(ctx) // The timeline works without them.
 			requests := slices.DeleteFunc(lists.Sorted(), func(r v1alpha1.KickRequest) bool { return !filter.matches(ctx, &r) })
 			for i := range requests {
 				s.ResolveCanaryName(ctx, &requests[i])
 			}
-			events, err := eventsIn(ctx, s, slices.Sorted(maps.Keys(lists)))
+			events, err := eventsIn(ctx, s, listed)
 			if err != nil {
 				return err
 			}
@@ -62,7 +69,7 @@ func newTimeline(p *plugin) *cobra.Command {
 			}
 			result := timeline.Of(requests, events, from, s.Now())
 			result.UsePolicies(s.Namespace, policies)
-			return write(p.Out, format, result, result.WriteText)
+			return errors.Join(write(p.Out, format, result, result.WriteText), unlisted)
 		}),
 	}
 	namespaces.addTo(cmd, "Include all namespaces")
@@ -72,16 +79,25 @@ func newTimeline(p *plugin) *cobra.Command {
 	return cmd
 }
 
+// eventsIn leaves out the namespaces in which the user may not list events, and says so.
 func eventsIn(ctx context.Context, s *session.Session, namespaces []string) (events []corev1.Event, err error) {
+	var forbidden []string
 	for _, namespace := range namespaces {
 		var list corev1.EventList // The roles view and edit do not cover events.k8s.io.
 		if err := s.Client.List(ctx, &list, client.InNamespace(namespace)); apierrors.IsForbidden(err) {
-			s.PrintErrLine("Not seen: events, which you may not list; the timeline only uses KickRequests.")
-			return nil, nil
+			forbidden = append(forbidden, namespace)
 		} else if err != nil {
 			return nil, fmt.Errorf("list the events: %w", err)
 		}
 		events = append(events, list.Items...)
+	}
+	switch len(forbidden) {
+	case 0:
+	case len(namespaces):
+		s.PrintErrLine("Not seen: events, which you may not list; the timeline only uses KickRequests.")
+	default:
+		s.PrintErrLine("Not seen: events in %s, which you may not list; there the timeline only uses KickRequests.",
+			connection.Namespaces{Names: forbidden})
 	}
 	return events, nil
 }

@@ -3,7 +3,6 @@ package connection
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -57,20 +56,43 @@ func (c *Cluster) Requests(ctx context.Context, allNamespaces bool) (*v1alpha1.K
 // RequestLists holds the requests by namespace. The empty namespace stands for all.
 type RequestLists map[string]*v1alpha1.KickRequestList
 
-// RequestsIn lists the requests of some namespaces. It fails for a named namespace that does not exist.
+// RequestsIn lists the requests of some namespaces. If some of them are forbidden, it returns the lists of the others with the error.
 func (c *Cluster) RequestsIn(ctx context.Context, selected Namespaces) (RequestLists, error) {
 	namespaces, err := c.Resolve(ctx, selected)
+	if err != nil {
+		return nil, err
+	}
 	lists := RequestLists{}
+	var forbidden Namespaces
+	var refusal error
 	for _, namespace := range namespaces {
-		lists[namespace] = &v1alpha1.KickRequestList{}
-		if err := c.Client.List(ctx, lists[namespace], client.InNamespace(namespace)); err != nil {
+		list := &v1alpha1.KickRequestList{}
+		switch err := c.Client.List(ctx, list, client.InNamespace(namespace)); {
+		case apierrors.IsForbidden(err) && len(namespaces) > 1:
+			forbidden.Names = append(forbidden.Names, namespace)
+			refusal = cmp.Or(refusal, err)
+		case err != nil:
 			return nil, fmt.Errorf("list KickRequests: %w", err)
-		}
-		if len(lists[namespace].Items) == 0 && selected.Selector == nil {
-			err = errors.Join(err, c.CheckNamespace(ctx, namespace))
+		default:
+			lists[namespace] = list
 		}
 	}
-	return lists, err
+	if refusal != nil {
+		return lists, fmt.Errorf("list KickRequests in %s: %w", forbidden, refusal)
+	}
+	return lists, nil
+}
+
+// MissingNamespaces has an error for each named namespace whose list is empty because the namespace does not exist.
+func (c *Cluster) MissingNamespaces(ctx context.Context, selected Namespaces, lists RequestLists) (missing []error) {
+	for _, namespace := range selected.Names {
+		if list := lists[namespace]; list != nil && len(list.Items) == 0 {
+			if err := c.CheckNamespace(ctx, namespace); err != nil {
+				missing = append(missing, err)
+			}
+		}
+	}
+	return missing
 }
 
 // Sorted returns all requests, by namespace and name.

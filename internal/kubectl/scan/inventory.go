@@ -79,6 +79,8 @@ type inventory struct {
 	forbiddenPolicyReads []string
 	// webhookStates holds what KICK's webhook has reported about a source. ReadVersion is empty if the query failed.
 	webhookStates map[source.Key]facts.SourceReadState
+	// refusals has the namespaces in which the user may not ask the webhook.
+	refusals map[string]error
 	// fromWebhookOnly is true if the user may not read the source of the query, so that the webhook's responses replace its metadata.
 	fromWebhookOnly bool
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
@@ -112,6 +114,7 @@ type readTask struct {
 // read lists the Pods last. A workload whose rollout is complete then has none of its former Pods in the list, except terminating ones.
 func (i *inventory) read(ctx context.Context) error {
 	i.sources = map[v1alpha1.SourceKind]metadataByName{}
+	i.refusals = map[string]error{}
 	tasks := []readTask{
 		{i.readWorkloads, "Workloads: you do not have permission to list Deployments, StatefulSets and DaemonSets", &i.forbiddenReads},
 		{i.readReplicaSets, "The owners of Pods: you do not have permission to list ReplicaSets", &i.forbiddenReads},

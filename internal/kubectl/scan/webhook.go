@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -77,7 +78,7 @@ func (i *inventory) queryWebhook(ctx context.Context) (complete bool) {
 		if !followed && len(i.forbiddenPolicyReads) == 0 {
 			continue
 		}
-		switch readState, err := inspect.QueryReadState(ctx, i.Client, o.workload, key.Source); {
+		switch readState, err := i.askKick(ctx, o.workload, key.Source); {
 		case readState != nil:
 			i.webhookStates[key] = *readState
 		case err != nil && followed:
@@ -113,16 +114,27 @@ func (i *inventory) queryRecords(ctx context.Context) {
 			if !i.query.readsValues() && !freshness.ReadBefore(key.Source, source.LastWrite(i.metadata(key)), o.pods) {
 				continue
 			}
-			switch readState, err := inspect.QueryReadState(ctx, i.Client, w, key.Source); {
+			switch readState, err := i.askKick(ctx, w, key.Source); {
 			case errors.Is(err, inspect.ErrNoResponse): // Each further question would wait for its timeout.
-				return
-			case apierrors.IsForbidden(err) && i.namespace != metav1.NamespaceAll:
 				return
 			case readState != nil && readState.ReadVersion != "":
 				i.webhookStates[key] = *readState
 			}
 		}
 	}
+}
+
+// askKick asks the webhook about a source of a workload. The question is a dry-run write, and the audit log records each refusal. So
+// the first refusal in a namespace answers the further questions there.
+func (i *inventory) askKick(ctx context.Context, w *workload.Workload, name sourceref.Source) (*facts.SourceReadState, error) {
+	if refusal := i.refusals[w.Key.Namespace]; refusal != nil {
+		return nil, refusal
+	}
+	readState, err := inspect.QueryReadState(ctx, i.Client, w, name)
+	if apierrors.IsForbidden(err) {
+		i.refusals[w.Key.Namespace] = err
+	}
+	return readState, err
 }
 
 // mayUse reports whether an owner refers to a source. Without the list of sources, a matching pattern in its annotations is enough.
