@@ -22,6 +22,8 @@ type restartOptions struct {
 	namespaces       namespaceFlags
 	keys             []string
 	all, withdraw    bool
+	// timeoutSet is also true for --timeout 0.
+	timeoutSet bool
 }
 
 var restartHelp = `Requests manual restarts in your name, and shows when each restart will run. A kind without names selects
@@ -48,7 +50,8 @@ func newRestart(p *plugin) *cobra.Command {
 			"  kubectl kick restart secret/db --namespaces shop,billing --override --wait\n" +
 			"  kubectl kick restart deploy,sts -l team=shop\n" +
 			"  kubectl kick restart --all --withdraw",
-		Args: func(_ *cobra.Command, arguments []string) (err error) {
+		Args: func(cmd *cobra.Command, arguments []string) (err error) {
+			options.timeoutSet = cmd.Flags().Changed("timeout")
 			if selection.NamesSourceOrPod(arguments) {
 				_, err = options.source(arguments)
 			} else {
@@ -160,6 +163,9 @@ func withdrawRestarts(ctx context.Context, s *session.Session, options restartOp
 
 // requestRestarts prints the KickRequests even after an error, because the other restarts go on.
 func requestRestarts(ctx context.Context, s *session.Session, options restartOptions, arguments []string) error {
+	if options.timeoutSet && !options.Wait {
+		s.PrintErrLine("Warning: --timeout has no effect without --wait. To wait until the restarts are complete, add --wait.")
+	}
 	var requests []v1alpha1.KickRequest
 	var keys []workload.Key
 	options.OnRequest = func(r *v1alpha1.KickRequest) {
