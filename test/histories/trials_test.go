@@ -48,6 +48,29 @@ func (s *scenario) deleteTeam1(first *simulator.Workload) {
 	s.c.DeleteObject(simulator.Address{Kind: "Namespace", Name: "team1"})
 }
 
+// docs/troubleshooting.md names this wait, and its way out.
+func TestFollowersAwaitACopyThatOnlyTheCanaryHasReplaced(t *testing.T) {
+	s, first := withCanaryNamespace(t, "team1")
+	first.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Paused = true })
+	s.copyTo("2", "2", first, s.w)
+	s.c.Advance(time.Minute)
+	s.c.Remove(first.LocalSource(simulator.DB))
+	s.copyTo("2", "2", first)
+	s.c.Advance(time.Minute)
+	s.copyTo("3", "3", first)
+	first.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Paused = false })
+	s.c.Advance(time.Hour)
+	s.expectRestarts(1)
+	if reason := simulator.ReasonOf(&s.c.Objects.Request(s.w.Key).Status); reason != v1alpha1.ReasonAwaitingCopy {
+		t.Fatalf("the follower is %s", s.c.DescribeRequest(s.w))
+	}
+
+	s.copyTo("3", "3", s.w)
+	s.c.Advance(time.Minute)
+	s.expectRestarts(2)
+	s.expectFresh()
+}
+
 func TestAFailedTrialOutlivesItsNamespace(t *testing.T) {
 	skip.IfShort(t)
 	for name, remove := range map[string]func(*scenario, *simulator.Workload){
