@@ -21,8 +21,10 @@ import (
 func staleBehindSuspension(ctx context.Context) (namespace string) {
 	GinkgoHelper()
 	namespace = newNamespace(ctx)
-	first, second := configMap(namespace, "first", "1"), configMap(namespace, "second", "1")
-	api, web := deployment(namespace, "api", envFromConfigMap("first")), deployment(namespace, "web", envFromConfigMap("second"))
+	first := configMap(namespace, "first", "1")
+	second := configMap(namespace, "second", "1")
+	api := deployment(namespace, "api", envFromConfigMap("first"))
+	web := deployment(namespace, "web", envFromConfigMap("second"))
 	adopted(ctx, namespace, first, second, api, web)
 	change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 	nextSecond()
@@ -83,7 +85,8 @@ var _ = Describe("In several namespaces,", func() {
 	}, NodeTimeout(pollTimeout*2))
 
 	It("scan -A tries one dry run in each namespace that refuses it, and still asks in the others", func(ctx SpecContext) {
-		refusing, allowing := staleBehindSuspension(ctx), staleBehindSuspension(ctx)
+		refusing := staleBehindSuspension(ctx)
+		allowing := staleBehindSuspension(ctx)
 		user := "auditor-of-" + refusing
 		kubectl(ctx, "create", "clusterrolebinding", user, "--clusterrole=view", "--user", user)
 		DeferCleanup(func(ctx context.Context) { kubectl(ctx, "delete", "clusterrolebinding", user) })
