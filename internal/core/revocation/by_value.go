@@ -65,15 +65,17 @@ func (c *check) checkLostValues(copies []Source) {
 		current[source.Key] = source
 	}
 	mayReturn := c.Memory.parts.Recent()
-	for _, name := range byNamespace(sets.KeySet(c.Memory.copies)) {
+	for _, name := range sortedKeys(sets.KeySet(c.Memory.copies)) {
 		source := current[name]
-		kept := func(key string) bool { return source.hasExpected(key) || mayReturn.Has(copyPart{copy: name, key: key}) }
+		kept := func(key string) bool { return source.hasExpected(key) || mayReturn.Has(part{source: name, key: key}) }
 		if lost := slices.DeleteFunc(slices.Clone(c.Memory.copies[name].expected), kept); len(lost) > 0 {
 			c.note(Finding{Kind: LostValue, Source: name, Keys: lost})
 		}
 	}
 }
 
-func byNamespace(copies sets.Set[Key]) []Key {
-	return slices.SortedFunc(maps.Keys(copies), func(a, b Key) int { return cmp.Compare(a.Namespace, b.Namespace) })
+func sortedKeys(keys sets.Set[Key]) []Key {
+	return slices.SortedFunc(maps.Keys(keys), func(a, b Key) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), a.Compare(b.Source))
+	})
 }

@@ -9,7 +9,7 @@ import (
 
 // checkCopies checks each copy of the named source, by value or by time, and then its Pods.
 func (c *check) checkCopies(scan Scan) {
-	incomplete := c.checkRemovals(&scan)
+	incomplete := c.Memory.incompleteCopies()
 	c.checkLostValues(scan.Sources)
 	for n := range scan.Sources {
 		source := &scan.Sources[n]
@@ -38,7 +38,9 @@ func (c *check) checkCopies(scan Scan) {
 	if scan.UnusedCopiesUnseen {
 		c.note(Finding{Kind: CopiesUnseen})
 	}
-	c.checkExists(scan.Sources)
+	if incomplete.Len() == 0 {
+		c.checkExists(scan.Sources)
+	}
 }
 
 // checkPods proves the Pods of a consumer that are newer than a change, and notes the worst of the others.

@@ -96,6 +96,7 @@ func Decide(goal Goal, memory Memory, snapshot Snapshot) Decision {
 			c.Findings[n].InSearch = true
 		}
 	}
+	c.checkRemovals(&snapshot)
 	if goal.named() {
 		c.checkCopies(snapshot.Copies)
 	}

@@ -126,7 +126,7 @@ func TestASourceThatHadTheOldValueCountsEvenIfDeclaredUnrelated(t *testing.T) {
 			"a removed key, a restart":   {[]edit{beforeChange, noKey, all(noKey, restarted)}, Verified, nil},
 			"the same, with a heartbeat": {[]edit{beforeChange, noKey, all(noKey, restarted, annotated)}, Verified, nil},
 			"the same, after a return":   {[]edit{beforeChange, noKey, beforeChange, all(noKey, restarted, annotated)}, Pending, []Kind{PodsNotNewer}},
-			"a deletion":                 {[]edit{beforeChange, missing}, Pending, []Kind{PodsNotNewer}},
+			"a deletion":                 {[]edit{beforeChange, missing, all(missing, later)}, Pending, []Kind{PodsNotNewer}},
 			"a deletion, a restart":      {[]edit{beforeChange, missing, all(missing, restarted, state(podreport.Assumed))}, Verified, nil},
 			"a Pod from a kubelet cache": {[]edit{beforeChange, missing, all(missing, restarted, state(podreport.Deleted))}, Pending, []Kind{StalePods}},
 			"a heartbeat":                {[]edit{beforeChange, asIs, version("21"), version("22")}, Verified, nil},

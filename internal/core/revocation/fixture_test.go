@@ -50,6 +50,10 @@ func snapshotOf(goal Goal, edits ...edit) (snapshot Snapshot) {
 	}
 	if goal.OldValue {
 		snapshot.Search = l.Scan
+		snapshot.Search.Sources = slices.Clone(l.Sources)
+		for n := range snapshot.Search.Sources {
+			snapshot.Search.Sources[n].Values.Comparisons = nil // A search has no expected values.
+		}
 	}
 	if goal.named() {
 		snapshot.Copies = l.Scan

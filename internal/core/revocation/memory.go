@@ -32,7 +32,7 @@ type Memory struct {
 	// started is true after this command's first snapshot. clean is true if its last snapshot had no source with an old value.
 	started, clean bool
 	copies         map[Key]copyMemory
-	parts          Removals[copyPart]
+	parts          Removals[part]
 	awaited        awaitedWrites
 	// searched holds the versions of the last search, except those of the places.
 	searched map[Key]string
