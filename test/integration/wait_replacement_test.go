@@ -73,26 +73,36 @@ var _ = Describe("A long wait that a watch wakes between a removal and its repla
 			w.inGap(ctx, deleting(ctx, policyForLabel(late.GetNamespace(), "late")), stayAway)
 			Expect(w.result(ctx)).To(MatchError(ContainSubstring("KICK will not restart it")))
 		}, NodeTimeout(pollTimeout*2))
-
-		It("does not succeed while a Secret is away that only a pattern names", func(ctx SpecContext) {
-			namespace := newNamespace(ctx)
-			source := secret(namespace, "db-1", oldPassword)
-			web := deployment(namespace, "web")
-			web.Annotations = map[string]string{"secret.reloader.stakater.com/reload": "db-.*"}
-			create(ctx, source, web)
-			waitForRollouts(ctx, web)
-			policy := policyForLabel(namespace, "web")
-			policy.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
-			create(ctx, policy)
-			closeWindow(ctx, web)
-			barrier(ctx, namespace)
-			rewrite(ctx, source, newPassword)
-			blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
-			w := startLongWait(ctx, "", watchWorks, forWorkloads(connection.SingleNamespace(namespace), web))
-
-			w.inGap(ctx, deleting(ctx, source), creating(ctx, secret(namespace, "db-1", newPassword)))
-			openWindow(ctx, web)
-			Expect(w.result(ctx)).To(Succeed())
-		}, NodeTimeout(pollTimeout*2))
 	})
+})
+
+var _ = Describe("A wait for a workload whose Secret only a pattern of Reloader names", func() {
+	It("goes on for a user who may not list Secrets, and while the Secret is deleted", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db-1", oldPassword)
+		web := deployment(namespace, "web")
+		web.Annotations = map[string]string{"secret.reloader.stakater.com/reload": "db-.*"}
+		create(ctx, source, web)
+		waitForRollouts(ctx, web)
+		policy := policyForLabel(namespace, "web")
+		policy.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
+		create(ctx, policy)
+		closeWindow(ctx, web)
+		barrier(ctx, namespace)
+		rewrite(ctx, source, newPassword)
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
+		bindUserRole(ctx, namespace, "pipeline", "kick-restart")
+		form := forWorkloads(connection.SingleNamespace(namespace), web)
+		waits := []*longWait{startLongWait(ctx, "", watchWorks, form), startLongWait(ctx, "pipeline", watchWorks, form)}
+
+		Expect(k8s.Delete(ctx, source)).To(Succeed())
+		for _, w := range waits {
+			Eventually(w.output.Contents).WithContext(ctx).Should(ContainSubstring("waiting for KICK to process the change"))
+		}
+		create(ctx, secret(namespace, "db-1", newPassword))
+		openWindow(ctx, web)
+		for _, w := range waits {
+			Expect(w.result(ctx)).To(Succeed())
+		}
+	}, NodeTimeout(pollTimeout*2))
 })
