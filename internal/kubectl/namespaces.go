@@ -14,7 +14,6 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
-	"github.com/kick-dev/kick/internal/kubectl/session"
 )
 
 // namespaceFlags choose the namespaces of the everyday commands.
@@ -45,12 +44,6 @@ func namespacesOfInterest(cmd *cobra.Command, current string) []string {
 		return []string{metav1.NamespaceAll}
 	default:
 		return []string{current}
-	}
-}
-
-func warnOfMissing(s *session.Session, namespaces []error) {
-	for _, missing := range namespaces {
-		s.PrintErrLine("Warning: %v", missing)
 	}
 }
 

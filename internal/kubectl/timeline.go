@@ -42,7 +42,9 @@ func newTimeline(p *plugin) *cobra.Command {
 				return unlisted
 			}
 			listed := slices.Sorted(maps.Keys(lists))
-			warnOfMissing(s, s.MissingNamespaces(ctx, in, lists))
+			for _, missing := range s.MissingNamespaces(ctx, in, lists) {
+				s.PrintErrLine("Warning: %v", missing)
+			}
 			if unlisted != nil {
 				in = connection.Namespaces{Names: listed}
 			}
