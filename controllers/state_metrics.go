@@ -30,9 +30,27 @@ func (c *Controllers) collectStateMetrics(resolver *facts.Resolver, now time.Tim
 		return report.StateCounts{}, err
 	}
 	counts := countByState(requests.Items, policies, now)
+	countOutages(ctx, resolver, requests.Items, counts.Namespaces)
 	counts.LedgerRecords = c.Ledger.Size()
 	counts.ChecksDone, counts.ChecksWaiting = c.progress()
 	return counts, nil
+}
+
+// argoRolloutsTimeout keeps a scrape from waiting for the first list of Argo Rollouts.
+const argoRolloutsTimeout = time.Second
+
+// countOutages leaves out the kinds that cannot be listed yet, because an error would drop all other gauges from the scrape.
+func countOutages(
+	ctx context.Context, resolver *facts.Resolver, requests []v1alpha1.KickRequest, namespaces map[string]report.NamespaceCounts,
+) {
+	ctx, cancel := context.WithTimeout(ctx, argoRolloutsTimeout)
+	defer cancel()
+	down, _ := resolver.Outages(ctx, metav1.NamespaceAll, requests)
+	for _, w := range down {
+		counts := namespaces[w.Key.Namespace]
+		counts.Down++
+		namespaces[w.Key.Namespace] = counts
+	}
 }
 
 func countByState(requests []v1alpha1.KickRequest, policies []v1alpha1.Policy, now time.Time) report.StateCounts {

@@ -55,8 +55,8 @@ func validateManual(w manualInput) field.ErrorList {
 	}
 	if w.requested.Override && !w.mayOverride {
 		errs = append(errs, field.Forbidden(manualPath.Child("override"), fmt.Sprintf(
-			"user %q has no permission to %s kickrequests.%s in this namespace; ask for the role kick-override, or leave out override "+
-				"and let the restart wait for windows and GitOps",
+			"user %q has no permission to %s kickrequests.%s in this namespace; ask for the role kick-override (kick-cluster-override "+
+				"if a ClusterKickPolicy has overrideRight: Cluster), or leave out override and let the restart wait for windows and GitOps",
 			w.writer, verbOverride, v1alpha1.GroupVersion.Group)))
 	}
 	return errs

@@ -162,5 +162,6 @@ func explainSourceOrPod(cmd *cobra.Command, p *plugin, arguments []string, optio
 	if err := selection.CheckExists(query, report); err != nil && len(report.Sources) == 0 {
 		return err
 	}
+	report.Advise(ctx, s.Cluster, report.AwaitingUser())
 	return write(s.Out, options.format, report, report.WriteDetails)
 }

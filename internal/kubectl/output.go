@@ -87,7 +87,7 @@ func write(out io.Writer, format string, object any, asText func(io.Writer) erro
 }
 
 // asYAML encodes an object, and puts each string with a control character in double quotes. Inside double quotes, the escapes of
-// escapingWriter do not change the value.
+// terminal do not change the value.
 func asYAML(object any) ([]byte, error) {
 	encoded, err := json.Marshal(object)
 	if err != nil {
@@ -117,15 +117,4 @@ func quoteControlChars(node *yamlnodes.Node) {
 	for _, child := range node.Content {
 		quoteControlChars(child)
 	}
-}
-
-// escapingWriter escapes the control characters of terminals. Other users write much of the output, such as the reason of a restart.
-type escapingWriter struct{ out io.Writer }
-
-// Write implements io.Writer.
-func (w escapingWriter) Write(written []byte) (int, error) {
-	if _, err := io.WriteString(w.out, text.Escape(string(written))); err != nil {
-		return 0, err
-	}
-	return len(written), nil
 }

@@ -21,11 +21,11 @@ func isUnprintable(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }
 func TestUserTextIsEscapedInLinesListsAndTables(t *testing.T) {
 	for _, reason := range append(textsWithControlChars, "a\x9bb") {
 		var out strings.Builder
-		w := text.NewWriter(escapingWriter{&out})
+		w := text.NewWriter(terminal{&out, newPlugin(nil, "")})
 		w.Line("because of %s", strings.ReplaceAll(reason, "\t", " "))
 		w.List("Reasons", []string{strings.ReplaceAll(reason, "\t", " ")})
 		w.Table(func(row func(cells ...string)) { row(reason, "x") })
-		(&statusTable{tabWriter: noopFlusher{escapingWriter{&out}}}).row("", reason)
+		(&statusTable{tabWriter: noopFlusher{terminal{&out, newPlugin(nil, "")}}}).row("", reason)
 		if shown := out.String(); strings.ContainsFunc(shown, isUnprintable) || strings.Contains(shown, "\x9b") || strings.Count(shown, "\n") != 6 {
 			t.Errorf("%q is shown as %q", reason, shown)
 		}
@@ -41,7 +41,7 @@ func TestJSONAndYAMLKeepAValueThatTheyEscape(t *testing.T) {
 		for _, reason := range textsWithControlChars {
 			var out strings.Builder
 			var read map[string][]string
-			if err := write(escapingWriter{&out}, format, map[string][]string{"reasons": {reason, "true"}}, nil); err != nil {
+			if err := write(terminal{&out, newPlugin(nil, "")}, format, map[string][]string{"reasons": {reason, "true"}}, nil); err != nil {
 				t.Fatalf("%s of %q: %v", format, reason, err)
 			}
 			if err := yaml.Unmarshal([]byte(out.String()), &read); err != nil || read["reasons"][0] != reason || strings.ContainsFunc(out.String(), isUnprintable) {

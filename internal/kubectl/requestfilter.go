@@ -90,6 +90,24 @@ func (f *requestFilter) matches(ctx context.Context, r *v1alpha1.KickRequest) bo
 	}
 }
 
+// narrows reports whether the filter leaves out any request.
+func (f *requestFilter) narrows() bool {
+	return f.workload != "" || f.source.Name != "" || !f.selector.Empty()
+}
+
+// concerns is matches for a workload, which need not have a request.
+func (f *requestFilter) concerns(w *workload.Workload) bool {
+	uses := func(reference sourceref.Reference) bool { return reference.Source == f.source }
+	switch {
+	case f.workload != "":
+		return request.Name(w.Key.Kind, w.Key.Name) == f.requestName
+	case f.source.Name != "" && !slices.ContainsFunc(w.References(), uses):
+		return false
+	default:
+		return f.selector.Matches(w.Labels())
+	}
+}
+
 // causedBySource also reports true for a list of causes that is truncated, and so may have lost the source.
 func (f *requestFilter) causedBySource(status *v1alpha1.KickRequestStatus) bool {
 	among := func(causes []v1alpha1.SourceChange, omitted int32) bool {

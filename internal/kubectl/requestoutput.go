@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -26,14 +27,23 @@ func forOutput(r v1alpha1.KickRequest) v1alpha1.KickRequest {
 // requestList is a KickRequestList with what the requests do not show.
 type requestList struct {
 	v1alpha1.KickRequestList `json:",inline"`
-	// Warnings say why a restart may be missing from the list: KICK is not running, or cannot do some work.
+	// Warnings say why a restart may be missing from the list: KICK is not running, or cannot do some work. They also name
+	// the workloads that are down.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
 // notAskedWarning is for output that could be taken to mean that all is well.
 func notAskedWarning(s *session.Session) string {
-	return "you may not ask KICK whether it does all its work; " +
-		"for its errors, run: kubectl get events -n " + s.Namespace + " --field-selector reason=KickError"
+	scope := "-A"
+	if first := cmp.Or(s.HealthNamespaces...); first != "" {
+		scope = "-n " + first
+	}
+	purpose := "for its errors"
+	if len(s.HealthNamespaces) > 1 {
+		purpose = "for its errors in each namespace"
+	}
+	return "you may not ask KICK whether it has failed to process a change; " +
+		purpose + ", run: kubectl get events " + scope + " --field-selector reason=KickError"
 }
 
 // writeRequests prints a KickRequestList as JSON or YAML.
@@ -61,7 +71,7 @@ func writeRequestDocument(out io.Writer, format string, r v1alpha1.KickRequest) 
 }
 
 // writeRequestsOf prints the current requests of some workloads, if the format is JSON or YAML. A workload need not have a request.
-func writeRequestsOf(ctx context.Context, s *session.Session, format string, keys []workload.Key) error {
+func writeRequestsOf(ctx context.Context, s *session.Session, format string, keys []workload.Key, warnings ...string) error {
 	if !isEncoded(format) {
 		return nil
 	}
@@ -76,7 +86,7 @@ func writeRequestsOf(ctx context.Context, s *session.Session, format string, key
 			requests = append(requests, r)
 		}
 	}
-	return writeRequests(s, format, requests)
+	return writeRequests(s, format, requests, warnings...)
 }
 
 // progressSession returns the session for the messages of a command. They go to standard error if standard output is for JSON or YAML.

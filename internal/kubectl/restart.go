@@ -177,6 +177,9 @@ func requestRestarts(ctx context.Context, s *session.Session, options restartOpt
 		run = restartConsumers
 	}
 	err := run(ctx, progressSession(s, options.format), options, arguments)
+	if options.Wait {
+		err = ofWait(err)
+	}
 	if options.DryRun && isEncoded(options.format) {
 		return errors.Join(err, writeRequests(s, options.format, requests))
 	}

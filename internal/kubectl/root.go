@@ -5,6 +5,7 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -29,6 +30,20 @@ import (
 // errSilentExit makes a command exit with 1 and print nothing more.
 var errSilentExit = errors.New("")
 
+// waitError ends a wait. It has the messages of requests, so it is laid out like them.
+type waitError struct{ error }
+
+// Unwrap returns the cause.
+func (e waitError) Unwrap() error { return e.error }
+
+// ofWait returns nil for nil.
+func ofWait(err error) error {
+	if err == nil {
+		return nil
+	}
+	return waitError{err}
+}
+
 // Run runs the plugin and returns its exit code.
 func Run(ctx context.Context, version string, streams genericiooptions.IOStreams, arguments []string) int {
 	ctrl.SetLogger(logr.Discard())
@@ -40,8 +55,6 @@ type Opener func(flags *genericclioptions.ConfigFlags, version string) (*connect
 
 // RunWith is Run with another way to connect, such as to a simulated cluster.
 func RunWith(ctx context.Context, open Opener, version string, streams genericiooptions.IOStreams, arguments []string) int {
-	streams.Out = escapingWriter{streams.Out}
-	streams.ErrOut = escapingWriter{streams.ErrOut}
 	root := newRoot(open, version, streams)
 	root.SetArgs(expandVersionFlag(root, arguments))
 	err := root.ExecuteContext(logr.NewContext(ctx, logr.Discard())) // client-go would log a response that a timeout cuts off.
@@ -49,8 +62,10 @@ func RunWith(ctx context.Context, open Opener, version string, streams genericio
 	case err == nil:
 		return 0
 	case errors.Is(err, errSilentExit):
+	case errors.As(err, &waitError{}):
+		text.NewWriter(root.ErrOrStderr()).Paragraphs("error: " + errorWithHint(err))
 	default:
-		text.NewWriter(streams.ErrOut).Lines("error: " + errorWithHint(err))
+		text.NewWriter(root.ErrOrStderr()).Lines("error: " + errorWithHint(err))
 	}
 	return 1
 }
@@ -70,7 +85,7 @@ func (p *plugin) connect(ctx context.Context) (*session.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	cluster.KickNamespace = p.kickNamespace
+	cluster.KickNamespace = cmp.Or(p.kickNamespace, cluster.KickNamespace)
 	if cluster.KickNamespace == "" {
 		cluster.KickNamespace = installation.FindNamespace(ctx, cluster.Client, cluster.Namespace)
 	}
@@ -130,8 +145,15 @@ const rootExamples = `  kubectl kick scan -A                           # Which P
   kubectl kick restart deployment/web -n shop    # Restart a workload when its policies allow it.
   kubectl kick preview -f policy.yaml            # What would this policy do?`
 
+func newPlugin(open Opener, version string) *plugin {
+	return &plugin{flags: genericclioptions.NewConfigFlags(true), version: version, open: open}
+}
+
 func newRoot(open Opener, version string, streams genericiooptions.IOStreams) *cobra.Command {
-	p := &plugin{Console: session.Console{IOStreams: streams}, flags: genericclioptions.NewConfigFlags(true), version: version, open: open}
+	p := newPlugin(open, version)
+	streams.Out = terminal{streams.Out, p}
+	streams.ErrOut = terminal{streams.ErrOut, p}
+	p.Console = session.Console{IOStreams: streams}
 	root := &cobra.Command{
 		Use:   "kubectl-kick",
 		Short: "Inspect and request restarts by KICK",
@@ -171,7 +193,7 @@ func errorWithHint(err error) string {
 		return message + "\nKICK's CRDs are not installed in this cluster. Run `kubectl kick doctor` to see what is missing." +
 			"\nWithout KICK, you can use `kubectl kick scan` and `kubectl kick preview --offline`."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `in API group "kick.dev"`):
-		return message + "\nAsk an administrator to bind one of KICK's roles in that namespace." +
+		return message + "\nAsk an administrator to bind one of KICK's roles in each namespace, or cluster-wide for -A." +
 			" By default they are named kick-view (to read) and kick-restart (to wait and restart)."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `" cannot `): // A quota or a webhook forbids in other words.
 		return message + "\n" + text.ManualPage("kubectl-kick.md") + " lists the permissions that each command needs."

@@ -80,7 +80,7 @@ func (o *scanOptions) run(ctx context.Context, s *session.Session, arguments []s
 			return err
 		}
 	}
-	if err := o.write(s, report); err != nil {
+	if err := o.write(ctx, s, report); err != nil {
 		return err
 	}
 	if query.OldValue != nil && len(report.ForbiddenReads) > 0 {
@@ -101,15 +101,21 @@ func (o *scanOptions) prepareRotation(ctx context.Context, s *session.Session, q
 	}
 	report, err := wait.Prepare(ctx, s, query, wait.Options{
 		OldValue: query.OldValue, Unrelated: query.Unrelated, StateFile: o.values.state, NamespacesChosen: o.namespaces.chosen(),
+		OldValueFile: o.values.oldValue[0],
 	})
 	if report == nil {
 		return err
 	}
-	return errors.Join(err, o.write(s, report))
+	return errors.Join(err, o.write(ctx, s, report))
 }
 
-func (o *scanOptions) write(s *session.Session, report *scan.Report) error {
+func (o *scanOptions) write(ctx context.Context, s *session.Session, report *scan.Report) error {
 	report.DropUpToDate()
+	awaiting := report.AwaitingUser()
+	if o.format == formatText { // The table has no remedies, and Next has only one.
+		awaiting = scan.Shown(awaiting)
+	}
+	report.Advise(ctx, s.Cluster, awaiting)
 	if isEncoded(o.format) {
 		report.Notes = append(report.Notes, session.HealthWarnings(s.HealthAtStart)...)
 	}

@@ -170,6 +170,7 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 			},
 		})
 	}
+	const listsOfRequestsAndWorkloads = 7
 	apiCalls := 0
 	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
@@ -186,7 +187,7 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 	if err := showStatus(t.Context(), s, statusOptions{format: formatText}, nil); err != nil {
 		t.Fatal(err)
 	}
-	if rows := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); rows != many || apiCalls > 1 {
+	if rows := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); rows != many || apiCalls > listsOfRequestsAndWorkloads {
 		t.Errorf("%d API calls for %d requests, of which %d show the end of their wait", apiCalls, many, rows)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	watchtools "k8s.io/client-go/tools/watch"
 
+	"github.com/kick-dev/kick/internal/kubectl/outage"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
@@ -162,10 +163,12 @@ func waitForWorkloads(ctx context.Context, s *session.Session, options waitOptio
 	if err != nil {
 		return err
 	}
+	var down []outage.Workload
+	resolved.OnDown = func(w outage.Workload) { down = append(down, w) }
 	if err := wait.ForWorkloads(ctx, progressSession(s, options.format), keys, selected.Namespaces, resolved); err != nil {
-		return err
+		return ofWait(err)
 	}
-	return writeRequestsOf(ctx, s, options.format, keys)
+	return writeRequestsOf(ctx, s, options.format, keys, outage.Warnings(down)...)
 }
 
 func waitForSource(ctx context.Context, s *session.Session, options waitOptions, arguments []string) error {
@@ -184,5 +187,5 @@ func waitForSource(ctx context.Context, s *session.Session, options waitOptions,
 	if isEncoded(options.format) {
 		resolved.OnOutcome = func(outcome wait.Outcome) error { return write(s.Out, options.format, outcome, nil) }
 	}
-	return wait.ForSource(ctx, progressSession(s, options.format), query, resolved)
+	return ofWait(wait.ForSource(ctx, progressSession(s, options.format), query, resolved))
 }

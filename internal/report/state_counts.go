@@ -17,7 +17,7 @@ type StateCounts struct {
 	Stalled int
 	// OldestWaiting is the age of the oldest open request, zero for none.
 	OldestWaiting time.Duration
-	// Namespaces holds the namespaces that have an open or failed request.
+	// Namespaces holds the namespaces that have an open or failed request, or a workload that is down.
 	Namespaces map[string]NamespaceCounts
 	// Policies counts policies by the status of their condition Ready.
 	Policies map[string]int
@@ -34,6 +34,8 @@ type NamespaceCounts struct {
 	OldestWaiting time.Duration
 	// Crashing counts the running restarts whose new Pods crash.
 	Crashing int
+	// Down counts the workloads for which requeststatus.IsOutage holds.
+	Down int
 }
 
 // workloadNamespace is the label for the namespace of a request. Prometheus uses the label namespace for KICK's own.
@@ -71,6 +73,9 @@ func RegisterStateCounts(registry prometheus.Registerer, getCounts func() (State
 		"Running restarts whose new Pods crash, for each namespace with an open or failed KickRequest.", workloadNamespace)
 	namespaceOldest := s.gauge("kick_namespace_oldest_waiting_seconds",
 		"Like kick_oldest_waiting_seconds, for each namespace with an open or failed KickRequest.", workloadNamespace)
+	namespaceDown := s.gauge("kick_namespace_workloads_down",
+		"Managed workloads that have no available Pod, unless their last restart succeeded; absent in a namespace without such a "+
+			"workload and without an open or failed KickRequest.", workloadNamespace)
 	s.CollectorFunc = func(metrics chan<- prometheus.Metric) {
 		counts, err := getCounts()
 		if err != nil {
@@ -87,6 +92,10 @@ func RegisterStateCounts(registry prometheus.Registerer, getCounts func() (State
 			metrics <- policies(float64(count), status)
 		}
 		for namespace, namespaceCounts := range counts.Namespaces {
+			metrics <- namespaceDown(float64(namespaceCounts.Down), namespace)
+			if namespaceCounts.Requests == nil {
+				continue
+			}
 			for phase, count := range namespaceCounts.Requests {
 				metrics <- namespaceRequests(float64(count), namespace, string(phase))
 			}

@@ -35,6 +35,7 @@ var alertSignals = map[string]struct {
 	"KickCannotProcessChanges":      {4, []signal{{name: "kick_namespace_oldest_unprocessed_seconds", trouble: 90}}},
 	"KickNewPodsCrash":              {0, []signal{{name: "kick_namespace_restarts_crashing", trouble: 1}}},
 	"KickRestartFailed":             {0, []signal{{name: "kick_namespace_requests", labels: `phase="Failed"`, trouble: 1}}},
+	"KickWorkloadDown":              {10, []signal{{name: "kick_namespace_workloads_down", trouble: 1}}},
 	"KickRequestStalled":            {15, []signal{{name: "kick_namespace_requests_stalled", trouble: 1}}},
 	"KickRequestWaitsTooLong":       {5, []signal{{name: "kick_namespace_oldest_waiting_seconds", trouble: 1e6}}},
 	"KickPolicyNotInForce":          {10, []signal{{name: "kick_policies", labels: `ready="False"`, trouble: 1}}},
@@ -96,6 +97,15 @@ func TestSeparateMomentsOfTroubleDoNotAddUp(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			expectSilence(t, timeline(t, rules[name], moments.series("kick-system", alertSignals[name].signals)))
 		})
+	}
+}
+
+// Recreate stops all Pods before it starts one. The series ends when the request does.
+func TestTheGapsOfRecreateAreNoOutage(t *testing.T) {
+	const name = "KickWorkloadDown"
+	rule := alerts(t, monitored)[name]
+	for _, gaps := range []string{"_XXXXXXXX._", "_XXXXX_", strings.Repeat("XXXXX.", courseMinutes)} {
+		expectSilence(t, timeline(t, rule, course{gaps, "_"}.series("kick-system", alertSignals[name].signals)))
 	}
 }
 

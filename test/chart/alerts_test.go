@@ -124,6 +124,10 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		bad:  `kick_namespace_requests{phase="Failed",pod="a"} 0x59 1`,
 		good: `kick_namespace_requests{phase="Failed",pod="a"} 0x60` + "\n" + `kick_namespace_requests{phase="Executing",pod="a"} 1x60`,
 	},
+	"KickWorkloadDown": {
+		bad:  `kick_namespace_workloads_down{pod="a"} 1x60`,
+		good: `kick_namespace_workloads_down{pod="a"} 1x30 0x30`,
+	},
 	"KickRequestStalled": {
 		bad:  `kick_namespace_requests_stalled{pod="a"} 1x60`,
 		good: `kick_namespace_requests_stalled{pod="a"} 0x60`,
@@ -190,7 +194,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 func TestAlertsAboutRequestsNameTheTeam(t *testing.T) {
 	plain := alerts(t, monitored)
 	routed := alerts(t, overlay(t, monitored, `metrics: {prometheusRule: {routeToTeams: true}}`))
-	for _, name := range []string{"KickNewPodsCrash", "KickRestartFailed", "KickRequestStalled", "KickRequestWaitsTooLong"} {
+	for _, name := range []string{"KickNewPodsCrash", "KickRestartFailed", "KickWorkloadDown", "KickRequestStalled", "KickRequestWaitsTooLong"} {
 		of := func(team string) string {
 			return strings.Replace(alertCases[name].bad, "{", `{namespace="k",workload_namespace="`+team+`",`, 1)
 		}

@@ -233,7 +233,7 @@ var adviceAboutReleases = map[string]advice{
 	},
 	"an unready Pod blocks the evictions": {
 		start: runningRollout, cause: changeAfterUnreadyRelease(time.Minute),
-		remedies: remedies{"delete the Pods that do not recover": func(s *scenario) { s.w.FollowAdvice() }},
+		remedies: remedies{"delete each Pod that does not recover": func(s *scenario) { s.w.FollowAdvice() }},
 	},
 	"a Rollout has one Pod": {
 		start: runningRollout, cause: rotateAfter(editingSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 1 })),

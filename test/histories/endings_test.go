@@ -78,7 +78,7 @@ var endingsBeforeTheRestart = map[string]ending{
 	"the Deployment is paused": {
 		cause: rotateAfter(func(s *scenario) { s.setPaused(true) }),
 		stage: requeststatus.AwaitingResume, reason: v1alpha1.ReasonPaused, named: true,
-		advice: "kubectl rollout resume", follow: func(s *scenario) { s.setPaused(false) },
+		advice: "resume the Deployment", follow: func(s *scenario) { s.setPaused(false) },
 	},
 	"a deploy has no image": {
 		cause: rotateAfter(func(s *scenario) { s.deployImage(true) }),
@@ -165,7 +165,7 @@ var endingsOfTheRestart = map[string]ending{
 	"the Deployment is paused during the restart": {
 		cause: duringRestart(func(s *scenario) { s.setPaused(true) }),
 		stage: requeststatus.PausedDuringRollout, reason: v1alpha1.ReasonPaused, named: true,
-		advice: "kubectl rollout resume", follow: func(s *scenario) { s.setPaused(false) },
+		advice: "resume the Deployment", follow: func(s *scenario) { s.setPaused(false) },
 	},
 	"the strategy is OnDelete": {
 		kind:  v1alpha1.StatefulSet,

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/testing/prose"
 	"github.com/kick-dev/kick/test/histories/judge"
 	"github.com/kick-dev/kick/test/histories/runner"
 	"github.com/kick-dev/kick/test/histories/simulator"
@@ -132,7 +133,7 @@ func (s *scenario) expectRevocation(g *runner.Guide) {
 
 func (s *scenario) expectNoRevocation(g *runner.Guide, says string) {
 	s.Helper()
-	if g.MayRevokeWithin(time.Hour) || !strings.Contains(g.Output.String(), says) {
+	if g.MayRevokeWithin(time.Hour) || !strings.Contains(prose.Unwrapped(g.Output.String()), says) {
 		s.Fatalf("%s\nthe wait should go on, and say %q", s.c.RecentLog(), says)
 	}
 }

@@ -97,7 +97,7 @@ func TestThePluginAdvisesNoRestartThatADeadNodeWouldStop(t *testing.T) {
 	s.w.LoseNode(s.w.NodeFor(0))
 	g := s.scanBeforeRotation()
 	g.StoreValue("2")
-	s.expectNoRevocation(g, "Recreate starts no Pod")
+	s.expectNoRevocation(g, "bypasses EvictionBlocked")
 	if strings.Contains(g.Output.String(), "rollout restart") {
 		t.Errorf("the wait advises a restart: %s", &g.Output)
 	}

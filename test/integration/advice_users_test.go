@@ -13,6 +13,8 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	rbacv1 "k8s.io/api/rbac/v1"
+
+	"github.com/kick-dev/kick/internal/testing/prose"
 )
 
 // reader is a user who reads advice. The administrator has no name.
@@ -74,9 +76,9 @@ func (r reader) types(ctx context.Context, line string) typed {
 	err := stdout.plugin.Run()
 	progress, _, interrupted := strings.Cut(stderr.String(), "error: interrupted while waiting")
 	if interrupted {
-		return typed{stdout: stdout.written.String(), stderr: progress}
+		return typed{stdout: prose.Unwrapped(stdout.written.String()), stderr: prose.Unwrapped(progress)}
 	}
-	return typed{stdout.written.String(), stderr.String(), err != nil}
+	return typed{prose.Unwrapped(stdout.written.String()), prose.Unwrapped(stderr.String()), err != nil}
 }
 
 // interrupter interrupts the plugin at its first output.

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/testing/prose"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -35,7 +36,7 @@ func startPlugin(ctx context.Context, arguments ...string) pluginProcess {
 	return pluginProcess{session, output}
 }
 
-func (p pluginProcess) text() string { return string(p.output.Contents()) }
+func (p pluginProcess) text() string { return prose.Unwrapped(string(p.output.Contents())) }
 
 // prints waits for a text, and expects the plugin to be running still.
 func (p pluginProcess) prints(ctx context.Context, text string) {

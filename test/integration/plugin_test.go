@@ -28,6 +28,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/testing/prose"
 	"github.com/kick-dev/kick/test/internal/pluginwait"
 	"github.com/kick-dev/kick/test/testbed"
 )
@@ -52,7 +53,7 @@ func keepsWaiting(ctx context.Context, arguments []string, patterns ...string) (
 	return stdout, stderr
 }
 
-// kick runs the plugin to its end.
+// kick runs the plugin to its end, and joins the lines that it has broken.
 func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err error) {
 	GinkgoHelper()
 	home, err := os.MkdirTemp("", "kick-home") // Cleanups run the plugin too, and Ginkgo exits if one of them calls TempDir.
@@ -63,7 +64,7 @@ func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err 
 	command.Stdout = &out
 	command.Stderr = &errOutput
 	err = command.Run()
-	return out.String(), errOutput.String(), err
+	return prose.Unwrapped(out.String()), prose.Unwrapped(errOutput.String()), err
 }
 
 // pluginOutput runs the plugin, expects success and returns its standard output.

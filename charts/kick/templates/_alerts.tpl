@@ -82,6 +82,16 @@ A replica counts as the leader once its process has run for two minutes, because
     summary: "A restart by KICK has failed (workloads affected: {{ `{{ $value }}` }})."
     description: New Pods did not become ready, or the restart was rolled back or removed. kubectl get kickrequests -n {{ $team }} shows the workloads.
     runbook_url: {{ $runbook }}kickrestartfailed
+- alert: KickWorkloadDown
+  expr: max by (namespace, workload_namespace) (last_over_time(kick_namespace_workloads_down[3m])) > 0
+  for: 10m
+  labels:
+    severity: warning
+    {{- include "kick.teamRoute" . }}
+  annotations:
+    summary: "A workload that KICK manages has no available Pod (workloads affected: {{ `{{ $value }}` }})."
+    description: A new value may be the cause, and its fix may be waiting. kubectl kick status -n {{ $team }} shows the workloads.
+    runbook_url: {{ $runbook }}kickworkloaddown
 - alert: KickRequestStalled
   expr: max by (namespace, workload_namespace) (last_over_time(kick_namespace_requests_stalled[3m])) > 0
   for: 15m

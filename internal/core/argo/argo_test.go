@@ -159,7 +159,7 @@ func TestEvictionBlockedMessage(t *testing.T) {
 		"nothing":          {`{}`, "oooo", []disruption.Budget{budget("one", "web", 3), budget("other", "api", 4)}, ""},
 		"two budgets":      {`{}`, "oooo", []disruption.Budget{budget("two", "web", 1), budget("one", "web", 1)}, "one, two select the same"},
 		"no disruptions":   {`{}`, "oooo", []disruption.Budget{budget("one", "web", 4)}, "one allows no disruptions"},
-		"a crashing Pod":   {`{}`, "ooOo", nil, "do not recover: web-2"},
+		"a crashing Pod":   {`{}`, "ooOo", nil, "does not recover: web-2"},
 		"maxUnavailable 2": {`{"spec":{"strategy":{"canary":{"maxUnavailable":"50%"}}}}`, "ooOo", nil, ""},
 		"a missing Pod":    {`{}`, "ooo", nil, "do not exist"},
 		"an invalid spec":  {`{"status":{"conditions":[{"type":"InvalidSpec","status":"True"}]}}`, "oooo", nil, "InvalidSpec"},

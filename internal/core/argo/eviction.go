@@ -89,7 +89,7 @@ func (e *Eviction) unreadyPodsMessage() string {
 	case len(unready) == 0:
 		return textutil.JoinParts(notEvicting, "the other Pods do not exist")
 	default:
-		return textutil.JoinParts(notEvicting, "delete the Pods that do not recover: "+textutil.JoinShort(unready), e.abortAdvice())
+		return textutil.JoinParts(notEvicting, "delete each Pod that does not recover: "+textutil.JoinShort(unready), e.abortAdvice())
 	}
 }
 

@@ -56,15 +56,7 @@ func (p *Peers) Assign(input Input) Assignment {
 		return Assignment{}
 	}
 	if p.TrialsUnknown {
-		var requests []*v1alpha1.KickRequest
-		for _, shared := range p.BySource {
-			for _, c := range shared.Consumers {
-				if c.ID != p.Self && c.Request != nil {
-					requests = append(requests, c.Request)
-				}
-			}
-		}
-		return Assignment{Incomplete: true, SeenFailing: Failing(requests, input.ChangesToDeliver.NewestFirst())}
+		return Assignment{Incomplete: true, SeenFailing: p.Failing(input)}
 	}
 	var groups []Group
 	forbidden := false
@@ -100,15 +92,38 @@ func (p *Peers) Assign(input Input) Assignment {
 	return assignment
 }
 
-// Failing names the canaries whose requests show that their restart for one of some sources is crashing, blocked or failed.
-func Failing(requests []*v1alpha1.KickRequest, sources []sourceref.Source) []string {
+// Failing returns the result of the function Failing for the other consumers. It is nil without peers.
+func (p *Peers) Failing(input Input) []string {
+	if p == nil {
+		return nil
+	}
+	var requests []*v1alpha1.KickRequest
+	for _, shared := range p.BySource {
+		for _, c := range shared.Consumers {
+			if c.ID != p.Self && c.Request != nil {
+				requests = append(requests, c.Request)
+			}
+		}
+	}
+	return Failing(requests, input.ChangesToDeliver.NewestFirst(), input.OldestPodAt)
+}
+
+// Failing names the canaries whose requests show that their restart is crashing, blocked or failed, and that no user has accepted. The
+// restart has to cover a change of one of the sources after the time since.
+func Failing(requests []*v1alpha1.KickRequest, sources []sourceref.Source, since time.Time) []string {
 	names := sets.New[string]()
 	for _, r := range requests {
 		restart := r.Status.CurrentRollout
-		covers := func(source sourceref.Source) bool { return !requeststatus.Coverage(restart).Changes[source].IsZero() }
 		underWay := r.Status.Phase == v1alpha1.PhaseExecuting || r.Status.Phase == v1alpha1.PhaseFailed
-		isCanary := restart != nil && restart.Canary != ""
-		if isCanary && underWay && requeststatus.IsStalled(&r.Status) && slices.ContainsFunc(sources, covers) {
+		if restart == nil || !underWay || !requeststatus.IsStalled(&r.Status) {
+			continue
+		}
+		covers := func(source sourceref.Source) bool {
+			return requeststatus.Coverage(restart).Changes[source].After(since)
+		}
+		isCanary := restart.Canary != "" || restart.Soaking
+		accepted := r.Spec.Proceed != nil && r.Spec.Proceed.Stamp == restart.ID()
+		if isCanary && !accepted && slices.ContainsFunc(sources, covers) {
 			names.Insert(textutil.ObjectName(r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name))
 		}
 	}

@@ -3,6 +3,7 @@ package gate
 import (
 	"slices"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -22,11 +23,10 @@ func (b *Block) Advice(input Input) (steps advice.Steps, routine bool) {
 	if steps = shown.Steps; steps == nil {
 		steps = shown.Row().Advice(input.Target)
 	}
-	blocks := append([]*Block{b}, b.Later...)
 	var override advice.Steps
 	if i := slices.IndexFunc(steps, func(step advice.Step) bool { return step.Action == advice.Override }); i >= 0 {
-		if others := slices.DeleteFunc(slices.Clone(blocks), func(other *Block) bool { return other == shown }); !input.Override {
-			override = input.overrideAdvice(advice.Override, steps[i].Text, others)
+		if others := slices.DeleteFunc(b.All(), func(other *Block) bool { return other == shown }); !input.Override {
+			override = input.overrideAdvice(advice.Override, advice.Step{Text: steps[i].Text, Block: shown.Reason}, others)
 		}
 		steps = steps[:i:i]
 	}
@@ -56,46 +56,109 @@ func UnseenInput(effective policy.Effective, target advice.Target, failing []str
 // FreezeAdvice names the command that bypasses a freeze, and the other blocks that it would bypass, as far as the caller knows them.
 func (i Input) FreezeAdvice(freeze *policy.Freeze, others []*Block) advice.Steps {
 	action := advice.Override
+	purpose := advice.Step{Text: "in an emergency, such as a leaked credential", Block: requeststatus.OutsideSchedule.Reason}
 	if freeze.Suspended {
 		action = advice.OverrideSuspend
+		purpose.Block = requeststatus.PolicySuspended.Reason
 	}
-	return i.overrideAdvice(action, "in an emergency, such as a leaked credential", others)
+	return i.overrideAdvice(action, purpose, others)
 }
 
-// overrideAdvice is the one place that advises an override. The price comes first, so that the command is easy to copy.
-func (i Input) overrideAdvice(action advice.Action, purpose string, others []*Block) advice.Steps {
+// OutageAdvice is for a workload that is down while the result of Evaluate blocks a change. It is nil unless a manual restart would
+// bypass the first block, and no other block needs a fix.
+func (b *Block) OutageAdvice(input Input) advice.Steps {
+	const purpose = "if the waiting change is the fix, to restart now"
+	action := advice.Restart
+	for _, block := range b.All() {
+		switch {
+		case block.Wait == requeststatus.PolicySuspended:
+			action = advice.OverrideSuspend
+		case block.Overridable && !action.Overrides():
+			action = advice.Override
+		case !block.Overridable && !block.EndsSoon():
+			return nil
+		}
+	}
+	hasOverride := input.Override && action == advice.Override
+	switch {
+	case b.Wait == requeststatus.ConcurrencyLimit, hasOverride, action.Overrides() && input.OverrideUnchecked:
+		return nil
+	case action.Overrides() && b.EndsSoon() && !b.Overridable: // Any manual restart bypasses that block.
+		return input.overrideAdvice(action, advice.Step{Text: purpose}, b.Later)
+	case action.Overrides():
+		return input.overrideAdvice(action, advice.Step{Text: purpose, Block: b.Reason}, b.Later)
+	default:
+		return action.On(input.Target, purpose)
+	}
+}
+
+// All returns the result of Evaluate as a list, which is empty for nil.
+func (b *Block) All() []*Block {
+	if b == nil {
+		return nil
+	}
+	return append([]*Block{b}, b.Later...)
+}
+
+// overrideAdvice is the one place that advises an override. The price comes first, so that the command is easy to copy. purpose has
+// the text of the command, and the block that the caller has named.
+func (i Input) overrideAdvice(action advice.Action, purpose advice.Step, others []*Block) advice.Steps {
 	if slices.ContainsFunc(i.Policy.Policies, func(p policy.Policy) bool { return p.NeedsClusterOverride }) {
 		action.Roles = advice.ClusterOverrider
 	}
 	if action.Flags == advice.OverrideSuspend.Flags {
 		action.Roles += " and the permission to edit the policy"
 	}
-	return append(advice.Say(i.OverridePrice(others)...), action.On(i.Target, purpose)...)
+	command := action.On(i.Target, purpose.Text)
+	command[0].Block = purpose.Block
+	return append(i.overridePrice(others, purpose.Block), command...)
 }
 
-// OverridePrice names the blocks that an override would bypass besides the windows, beginning with the canary. A canary whose result the
-// caller cannot see counts too.
-func (i Input) OverridePrice(blocks []*Block) (price []string) {
+// OverridePrice names the blocks that an override would bypass besides the windows.
+func (i Input) OverridePrice(blocks []*Block) advice.Steps {
+	return i.overridePrice(slices.DeleteFunc(slices.Clone(blocks), (*Block).byPolicy), "")
+}
+
+// overridePrice names the blocks that an override would bypass, beginning with the canary. A check whose facts the caller cannot see
+// counts too, unless the caller has named its block.
+func (i Input) overridePrice(blocks []*Block, named string) advice.Steps {
 	const bypasses = "an override bypasses "
-	var canaries []string
+	var canaries, price advice.Steps
+	doubt := i.HelmDoubt()
+	if requeststatus.WaitFor(named).IsRelease() {
+		doubt = nil
+	}
 	for _, block := range blocks {
-		if block.Overridable && !block.byPolicy() {
-			line := bypasses + block.Reason + ": " + textutil.FirstPart(block.Message)
-			if block.IsCanary() {
-				canaries = append(canaries, line)
-			} else {
-				price = append(price, line)
+		line := advice.Step{Text: bypasses + block.Reason + ": " + textutil.FirstPart(block.Message), Block: block.Reason}
+		switch {
+		case !block.Overridable:
+		case block.IsCanary():
+			canaries = append(canaries, line)
+		case block.IsRelease() && block.Reported:
+			doubt = nil
+			price = append(price, line)
+		case !block.IsRelease() || !i.helmRecordsUnread():
+			price = append(price, line)
+		}
+	}
+	canaryNamed := len(canaries) > 0 || requeststatus.WaitFor(named).IsCanary()
+	if !canaryNamed && i.Stale && i.Policy.Canaries() > 0 && i.Canaries.Incomplete {
+		line := advice.Step{Text: bypasses + "the canary, even if it has failed", Block: v1alpha1.ReasonAwaitingCanary, Unchecked: true}
+		if failing := i.Canaries.SeenFailing; len(failing) > 0 {
+			line = advice.Step{
+				Text:  bypasses + "the canary " + textutil.JoinShort(failing) + ", which is failing with this change",
+				Block: v1alpha1.ReasonCanaryFailed,
 			}
 		}
+		canaries = advice.Steps{line}
 	}
-	if len(canaries) == 0 && i.Stale && i.Policy.Canaries() > 0 && i.Canaries.Incomplete {
-		canaries = []string{bypasses + "the canary, even if it has failed"}
-		if failing := i.Canaries.SeenFailing; len(failing) > 0 {
-			canaries = []string{bypasses + "the canary " + textutil.JoinShort(failing) + ", which is failing with this change"}
-		}
+	if doubt != nil {
+		price = append(price, advice.Step{Text: bypasses + "the wait for Helm: " + doubt.Message, Block: doubt.Reason})
 	}
 	if i.ChecksUnseen {
-		price = append(price, bypasses+"other checks too, such as PodDisruptionBudgets, and --dry-run shows which")
+		price = append(price, advice.Step{
+			Text: bypasses + "other checks too, such as PodDisruptionBudgets, and --dry-run shows which", Unchecked: true,
+		})
 	}
 	return append(canaries, price...)
 }

@@ -26,6 +26,21 @@ func checkHelmRelease(input Input) *Block {
 	return result
 }
 
+// HelmDoubt says how Helm may block the restart, if the caller has not read Helm's records. It is nil if Helm cannot.
+func (i Input) HelmDoubt() *helm.Block {
+	if !i.Stale || !i.Policy.WaitsForHelm() {
+		return nil
+	}
+	return i.HelmRelease.Doubt(i.helmInput())
+}
+
+// helmRecordsUnread reports whether the manager has left the records unread, behind another block. The block of checkHelmRelease then
+// only asks for them.
+func (i Input) helmRecordsUnread() bool {
+	release := i.HelmRelease
+	return !release.FromRequestStatus && !release.RecordsLoaded && release.Name != ""
+}
+
 func (i Input) helmInput() helm.Input {
 	return helm.Input{ChangesToDeliver: i.ReleaseChanges, Deadline: i.Policy.RolloutDeadline(), Now: i.Now}
 }

@@ -17,7 +17,9 @@ func reportedOwnerBlock(input Input) *Block {
 		return nil
 	}
 	wait := requeststatus.WaitFor(reported.Reason)
-	bySyncWindow := wait == requeststatus.OutsideSchedule && checkSchedule(input) == nil
+	hasSyncWindows := func(provider v1alpha1.GitOpsProvider) bool { return provider != v1alpha1.ProviderFlux }
+	bySyncWindow := slices.ContainsFunc(input.Policy.Providers(), hasSyncWindows) &&
+		wait == requeststatus.OutsideSchedule && checkSchedule(input) == nil
 	byOwner := wait.Phase == v1alpha1.PhaseWaitingForOwner || wait.Phase == v1alpha1.PhaseWaitingForApplicationSync
 	if !byOwner && !bySyncWindow && wait != requeststatus.ConfigurationError {
 		return nil

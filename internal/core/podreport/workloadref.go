@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
@@ -19,7 +20,7 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 		message = user.String() + " uses this Deployment's Pod template"
 		selectBy = "labels, and discovery.kinds has to list Rollout"
 		if own.Kept {
-			message += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
+			message += " (the Deployment has Pods too, which somebody has to replace after each change)"
 		}
 	}
 	switch {
@@ -28,7 +29,7 @@ func templateUserMessage(own assess.OwnPods, facts *assess.Facts) string {
 		if user.Name == "" {
 			rollout = "the Rollout that uses this Pod template"
 		}
-		return fmt.Sprintf("a restart would start a release of %s, so %s", rollout, ownPodsAdvice(facts.Namespace, facts.Name, own.Stale))
+		return fmt.Sprintf("a restart would start a release of %s, so %s", rollout, ownPodsMessage(facts.Name, own.Stale))
 	case user.Name == "":
 		return textutil.JoinParts("another workload used this Pod template at the last check, and the permission to list "+
 			"rollouts.argoproj.io is missing", never)
@@ -47,14 +48,14 @@ func workloadRefCaveats(unverified assess.Unverified, facts *assess.Facts) (cave
 			"whether an Argo Rollout uses its Pod template")
 	}
 	if pods := unverified.ReferencedPods; len(pods) > 0 {
-		caveats = append(caveats, ownPodsAdvice(facts.Namespace, facts.Referenced.Name, pods))
+		caveats = append(caveats, ownPodsMessage(facts.Referenced.Name, pods),
+			advice.Explain.On(advice.In(facts.Namespace, facts.Target), "before you replace them").String())
 	}
 	return caveats
 }
 
-// ownPodsAdvice names the stale Pods of a Deployment behind a workloadRef, and the fix.
-func ownPodsAdvice(namespace, deployment string, pods []string) string {
-	return fmt.Sprintf("%s has stale Pods of its own, which KICK does not restart (%s): delete them, or run "+
-		"kubectl scale %[1]s -n %[3]s --replicas=0 if the Rollout can serve alone (workloadRef.scaleDown: never, the default, "+
-		"keeps them running)", textutil.ObjectName(v1alpha1.Deployment, deployment), textutil.JoinShort(pods), namespace)
+// ownPodsMessage names the stale Pods of a Deployment behind a workloadRef.
+func ownPodsMessage(deployment string, pods []string) string {
+	return fmt.Sprintf("%s has stale Pods of its own, which KICK does not restart (%s)",
+		textutil.ObjectName(v1alpha1.Deployment, deployment), textutil.JoinShort(pods))
 }

@@ -170,7 +170,7 @@ func TestStalePodsBehindAWorkloadRefNeedUserAction(t *testing.T) {
 	f.facts.Rollout.Replicas = 1
 	f.pods[0].Name = "web-1-a"
 	f.facts.TemplateUser = assess.TemplateUser{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
-	if f.decide(); !strings.Contains(f.status.Ready().Message, "(web-1-a): delete them, or run kubectl scale deployment/web") {
+	if f.decide(); !strings.Contains(f.status.Ready().Message, "(web-1-a); somebody has to replace those Pods; to see whether") {
 		t.Errorf("got %+v", f.status)
 	}
 	f.advance(10)

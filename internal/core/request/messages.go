@@ -3,6 +3,7 @@ package request
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -25,8 +26,12 @@ func (d decision) awaitBlocker(phase v1alpha1.Phase) Step {
 	}
 	switch blocker := d.Blocker; {
 	case blocker.Pod != "":
+		step := "delete Pod " + blocker.Pod + " to let the rollout continue"
+		if slices.ContainsFunc(d.facts.Pods, func(pod freshness.Pod) bool { return pod.Name == blocker.Pod && pod.CannotStart }) {
+			step = "first fix in the Pod template what keeps that Pod from starting, such as its image, and then " + step
+		}
 		return d.blocked(phase, "the workload's controller does not replace any Pod while Pod "+blocker.Pod+" is not ready",
-			advice.Say("delete Pod "+blocker.Pod+" to let the rollout continue"))
+			advice.Say(step))
 	case blocker.StillDown != "":
 		return d.blocked(phase, "Pod "+blocker.StillDown+" was down before the restart, and blocks it",
 			advice.Say("fix Pod "+blocker.StillDown+", and the restart continues"))

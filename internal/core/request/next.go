@@ -127,7 +127,7 @@ func (d decision) act() Step {
 	case assess.TemplateOnly:
 		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.message())
 	case assess.OwnPodsStale:
-		return d.wait(requeststatus.OwnPodsStale.Phase, requeststatus.OwnPodsStale.Reason, d.message())
+		return d.adviseByReason(requeststatus.OwnPodsStale.Phase, requeststatus.OwnPodsStale.Reason, d.message())
 	case assess.Unmanaged:
 		return d.endUnmanaged()
 	case assess.NoSources:

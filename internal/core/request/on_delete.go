@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// awaitReplacement waits for a user to delete the Pods. It advises that only while no Pod is missing.
+// awaitReplacement waits for a user to delete the Pods. It asks for that only while no Pod is missing.
 func (d decision) awaitReplacement() Step {
 	const phase = v1alpha1.PhaseExecuting
 	switch { // No deadline ends a restart with OnDelete, so a user has to fix these.
@@ -24,8 +24,8 @@ func (d decision) awaitReplacement() Step {
 	step := "keep the ready Pods, and if a new Pod fails, read its logs and fix the cause"
 	switch awaited := textutil.JoinShort(d.Replacement.AwaitedPods.Descriptions()); {
 	case d.Replacement.MayDeletePods():
-		cause = "KICK has set the restartedAt annotation, but the update strategy is OnDelete"
-		step = "delete the old Pods to finish the restart"
+		return d.adviseByReason(phase, v1alpha1.ReasonAwaitingManualReplacement,
+			"KICK has set the restartedAt annotation, but the update strategy is OnDelete")
 	case len(d.Replacement.UnreadyOldPods) > 0:
 		step = "keep the ready Pods, and first delete those that are old and not ready: " + textutil.JoinShort(d.Replacement.UnreadyOldPods)
 	case d.Replacement.OldPodsRemain:

@@ -26,6 +26,9 @@ func (w Wait) DependsOnHelm() bool {
 	return slices.Contains([]Wait{HelmInProgress, ReleaseFailed, SyncInProgress, OutOfSync}, w)
 }
 
+// IsRelease reports whether the wait is one of those for Helm. An Argo Rollout can have ReleaseFailed too.
+func (w Wait) IsRelease() bool { return w == HelmInProgress || w == ReleaseFailed }
+
 // IsCanary reports whether the wait is for a canary.
 func (w Wait) IsCanary() bool {
 	return slices.Contains([]Wait{AwaitingCanary, AwaitingCopy, CanarySuperseded, CanaryFailed}, w)
@@ -40,7 +43,7 @@ func ReleaseWait(status *v1alpha1.KickRequestStatus) (Wait, bool) {
 		return Wait{}, false
 	}
 	found := waits[status.Ready().Reason]
-	return found, found == HelmInProgress || found == ReleaseFailed
+	return found, found.IsRelease()
 }
 
 // CanaryWait returns the wait of a request that a canary blocks, and false for any other. The gate may be nil.

@@ -87,6 +87,9 @@ func (s State) FailedOn(current *Revision) bool {
 // zero may still report a Pod.
 func (s State) Serves() bool { return s.Available && s.Replicas > 0 && !s.AllBelowPartition }
 
+// Down reports whether the workload wants Pods, and its status shows none as available.
+func (s State) Down() bool { return s.Replicas > 0 && !s.Available }
+
 // MayHaveOldPods reports whether Pods of an older template may be running.
 func (s State) MayHaveOldPods() bool {
 	return !s.Complete || s.OnDelete || s.Partitioned || s.HasReleases

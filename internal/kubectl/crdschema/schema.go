@@ -39,14 +39,16 @@ type Schema struct {
 
 // CRDs returns the CustomResourceDefinitions that belong to this version. They are compiled in, so a CRD that does not parse is a
 // defect of the build, and panics.
-func CRDs() []apiextensionsv1.CustomResourceDefinition {
+func CRDs() []apiextensionsv1.CustomResourceDefinition { return parsedCRDs().DeepCopy().Items }
+
+var parsedCRDs = sync.OnceValue(func() *apiextensionsv1.CustomResourceDefinitionList {
 	files := must(fs.Glob(config.CRDs, "crd/bases/*.yaml"))
 	crds := make([]apiextensionsv1.CustomResourceDefinition, len(files))
 	for i, file := range files {
 		utilruntime.Must(yaml.UnmarshalStrict(must(config.CRDs.ReadFile(file)), &crds[i]))
 	}
-	return crds
-}
+	return &apiextensionsv1.CustomResourceDefinitionList{Items: crds}
+})
 
 func must[T any](value T, err error) T {
 	utilruntime.Must(err)

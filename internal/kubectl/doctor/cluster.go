@@ -113,7 +113,7 @@ func checkManager(ctx context.Context, c *checker) {
 		if ready > 0 {
 			status = Warning
 		}
-		c.report(status, fmt.Sprintf("run kubectl -n %s describe pods -l %s, and check the Pods' logs", c.Namespace, c.podSelector()),
+		c.report(status, fmt.Sprintf("check the Pods' logs, and run kubectl -n %s describe pods -l %s", c.Namespace, c.podSelector()),
 			"%d/%d replicas ready (%s)", ready, want, image)
 		return
 	}

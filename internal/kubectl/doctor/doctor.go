@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -162,6 +163,14 @@ func (c *checker) scopeName() string {
 	return "namespace " + c.Scope
 }
 
+// scopeFlag chooses the same namespaces in an advised command.
+func (c *checker) scopeFlag() string {
+	if c.Scope == "" {
+		return "-A"
+	}
+	return "-n " + c.Scope
+}
+
 // inScope continues a sentence that holds only for one namespace. It is empty if all are checked.
 func (c *checker) inScope() string {
 	if c.Scope == "" {
@@ -197,25 +206,33 @@ var statusLabels = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PRO
 // titles replace names of checks in the text. The JSON keeps the names, because programs match them.
 var titles = map[string]string{"Rights": "Permissions", "Account": "Service account"}
 
-// WriteText writes the results as a table.
+// WriteText writes the results in three columns.
 func WriteText(out io.Writer, results []Result) error {
 	w := text.NewWriter(out)
 	counts := map[Status]int{}
-	w.Table(func(row func(cells ...string)) {
-		for i, result := range results {
-			counts[result.Status]++
-			if result.Detail == withoutKICK {
-				if i == len(results)-1 {
-					row(statusLabels[Skipped], "Other checks", withoutKICK)
-				}
+	title := func(result Result) string { return cmp.Or(titles[result.Check], result.Check) }
+	var shown []Result
+	statusWidth := 0
+	titleWidth := 0
+	for i, result := range results {
+		counts[result.Status]++
+		if result.Detail == withoutKICK {
+			if i < len(results)-1 {
 				continue
 			}
-			row(statusLabels[result.Status], cmp.Or(titles[result.Check], result.Check), result.Detail)
-			if result.Fix != "" {
-				row("", "", "→ "+result.Fix)
-			}
+			result.Check = "Other checks"
 		}
-	})
+		shown = append(shown, result)
+		statusWidth = max(statusWidth, len(statusLabels[result.Status]))
+		titleWidth = max(titleWidth, len(title(result)))
+	}
+	for _, result := range shown {
+		label := fmt.Sprintf("%-*s   %-*s   ", statusWidth, statusLabels[result.Status], titleWidth, title(result))
+		w.Parts(label, result.Detail)
+		if result.Fix != "" {
+			w.Parts(strings.Repeat(" ", len(label))+"→ ", result.Fix)
+		}
+	}
 	w.Line("\n%s ok, %s, %s, %d skipped.", textutil.Plural(counts[OK], "check", "checks"),
 		textutil.Plural(counts[Problem], "problem", "problems"), textutil.Plural(counts[Warning], "warning", "warnings"), counts[Skipped])
 	return w.Err()

@@ -385,7 +385,7 @@ func TestTheDoctor(t *testing.T) {
 				t.Errorf("has a problem: %v, want %v\n%s", doctor.HasProblem(results), tc.hasProblem, &out)
 			}
 			for _, text := range tc.says {
-				if !strings.Contains(out.String(), text) {
+				if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), text) {
 					t.Errorf("does not say %q:\n%s", text, &out)
 				}
 			}

@@ -11,10 +11,12 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/toolannotation"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
+	"github.com/kick-dev/kick/internal/kubectl/replacement"
 )
 
 // checkOtherTools says when Reloader or Wave runs beside KICK, which workloads a change may then restart twice, and what
@@ -66,7 +68,8 @@ func (c *checker) checkPausedByReloader(all []*workload.Workload, reloaders []mi
 	}
 	slices.Sort(paused)
 	if len(paused) > 0 {
-		c.report(Warning, "run: kubectl rollout resume deployment/NAME -n NAMESPACE",
+		fix := replacement.Resume.Pointer(advice.In("NAMESPACE", "deployment/NAME")).String()
+		c.report(Warning, fix,
 			"Reloader has paused %s; KICK does not restart a paused Deployment, and only Reloader resumes it automatically",
 			textutil.JoinShort(paused))
 	}

@@ -17,7 +17,7 @@ func (h *fakeCluster) output(t *testing.T) string {
 	if err := doctor.WriteText(&out, doctor.Run(t.Context(), h.input(t))); err != nil {
 		t.Fatal(err)
 	}
-	return out.String()
+	return strings.Join(strings.Fields(out.String()), " ")
 }
 
 func TestUnreachableWebhookReportsPortAndBothFixes(t *testing.T) {

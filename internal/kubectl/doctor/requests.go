@@ -4,15 +4,19 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/outage"
 )
 
 // maxReportedWorkloads limits the results of a check that reports one result for each workload.
@@ -24,6 +28,7 @@ func checkRequests(ctx context.Context, c *checker) {
 	if err := c.Client.List(ctx, &list, client.InNamespace(c.Scope)); c.reportError(err, "the KickRequests of "+c.scopeName()) {
 		return
 	}
+	anyDown := checkOutages(ctx, c, list.Items)
 	checkFlapping(c, list.Items)
 	needAttention := 0
 	waiting := 0
@@ -46,12 +51,31 @@ func checkRequests(ctx context.Context, c *checker) {
 		}
 	}
 	if needAttention > maxReportedWorkloads {
-		c.report(Warning, "run kubectl kick status -A", "%s your attention",
+		c.report(Warning, "run kubectl kick status "+c.scopeFlag(), "%s your attention",
 			textutil.Plural(needAttention-maxReportedWorkloads, "more restart needs", "more restarts need"))
 	}
-	if needAttention == 0 {
+	if needAttention == 0 && !anyDown {
 		c.ok("no restart%s needs your attention; %s waiting", c.inScope(), textutil.Plural(waiting, "restart is", "restarts are"))
 	}
+}
+
+// checkOutages warns of the workloads that are down, which no request shows.
+func checkOutages(ctx context.Context, c *checker, requests []v1alpha1.KickRequest) (anyDown bool) {
+	resolver := &facts.Resolver{
+		Cache: inspect.ReadablePolicies(c.Client), Workloads: &workload.Client{Live: c.Client}, OwnNamespace: c.Namespace,
+	}
+	down, err := resolver.Outages(ctx, c.Scope, requests)
+	down = slices.DeleteFunc(down, func(w *workload.Workload) bool { return !c.watches(w.Key.Namespace) })
+	for _, w := range down[:min(len(down), maxReportedWorkloads)] {
+		found := outage.Of(w.Key)
+		c.report(Warning, found.Advice().String(), "%s", found.Message())
+	}
+	if more := len(down) - maxReportedWorkloads; more > 0 {
+		c.report(Warning, "run kubectl kick scan "+c.scopeFlag()+" -o json", "%s down",
+			textutil.Plural(more, "more workload is", "more workloads are"))
+	}
+	c.reportError(err, "whether a workload"+c.inScope()+" is down")
+	return len(down) > 0
 }
 
 // checkFlapping names the writers of the sources that have made a minimum interval grow. It reports only an interval that a restart still
@@ -75,7 +99,7 @@ func checkFlapping(c *checker, requests []v1alpha1.KickRequest) {
 		}
 	}
 	if count > maxReportedWorkloads {
-		c.report(Warning, "run kubectl get events -A --field-selector reason=SourceFlapping",
+		c.report(Warning, "run kubectl get events "+c.scopeFlag()+" --field-selector reason=SourceFlapping",
 			"KICK also waits longer between restarts of %s", textutil.Plural(count-maxReportedWorkloads, "more workload", "more workloads"))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"slices"
 )
 
 // run advises a command for the workload.
@@ -20,6 +21,13 @@ func (r Report) advice(reason string) advice.Steps {
 	}
 	followsRollout := row.EndsWithTime || reason == v1alpha1.ReasonPodsCrashing
 	switch {
+	case r.replacement != nil && reason == v1alpha1.ReasonDryRun:
+		return slices.Concat(steps, advice.Say("or do without KICK:"), r.replacement)
+	case r.replacement != nil:
+		return r.replacement
+	case r.step.Block == nil && row.Action == advice.Restart && r.unreadyBlocksRestart:
+		pod := advice.In(r.Namespace, "pod/"+r.troubledPod.Name)
+		return append(steps[:1:1], advice.Delete.On(pod, "no restart replaces a Pod while this one is not ready, so to retry")...)
 	case r.step.Block != nil && len(steps) == 1 && r.step.Block.Row().EndsWithTime && len(r.step.Block.Later) == 0:
 		return append(steps, r.run(advice.Wait, followProgress)...)
 	case r.step.Block != nil:

@@ -43,7 +43,7 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 		{Source: db, Keys: []string{"password"}, Readers: []sourceref.Reader{{Container: "app"}}},
 	}
 	in.Facts = assess.Facts{
-		Namespace: "shop", Target: "deployment/web", References: references,
+		Namespace: "shop", Name: "web", Target: "deployment/web", References: references,
 		Observed: assess.Observed{
 			Changes: freshness.Changes{db: at(0), config: at(-7200)},
 			Keys:    map[sourceref.Source]map[string]time.Time{db: {"password": at(0)}},

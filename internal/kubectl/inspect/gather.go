@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -165,7 +166,13 @@ func (r *factReader) readRelease(gathered *assess.Facts, fetch func() error) err
 // readKeys looks for required keys in sources with too many keys for the ledger. That reads their content, so a restart has to be likely.
 func (r *factReader) readKeys(gathered *assess.Facts, fetch func() error) (err error) {
 	requestIsOpen := r.request != nil && !r.request.Status.Phase.Terminal()
-	if r.isPreview() || requestIsOpen {
+	for _, reference := range gathered.References {
+		unread := slices.Contains(gathered.NewerVersionUnread, reference.DisplayName()) // KICK may be down.
+		if r.advisesReplacement && unread && len(gathered.Missing) == 0 && len(reference.RequiredKeys) > 0 {
+			gathered.UncheckedKeys = append(gathered.UncheckedKeys, reference)
+		}
+	}
+	if r.isPreview() || requestIsOpen || r.advisesReplacement || gathered.Rollout.Partitioned {
 		err = r.noteIfForbidden(facts.ReadKeys, fetch())
 	}
 	gathered.UncheckedKeys = nil

@@ -23,6 +23,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/replacement"
 )
 
 // Settings returns the settings of the controllers. The TTL affects no decision before a request ends.
@@ -41,8 +42,10 @@ type Inspector struct {
 	policies     *policyReader
 	sources      *source.Snapshots
 	argoRollouts *workload.LiveArgoRollouts
-	// previewRequests holds the requests of all workloads during a preview.
-	previewRequests map[workload.Key]*v1alpha1.KickRequest
+	// listedRequests holds the requests during a preview, or for ToReplace. Both check many workloads at one moment.
+	listedRequests map[workload.Key]*v1alpha1.KickRequest
+	// advisesReplacement is true once ToReplace was called.
+	advisesReplacement bool
 	// askErr is the error of a question to KICK. No further question follows, because each could take until its timeout.
 	askErr error
 	// ForbiddenReads lists what the user may not read of the installation.
@@ -110,6 +113,24 @@ func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (expl
 		report.Answer = explain.Answer{State: "is not managed by KICK", Why: report.Decision.Message, ToDo: toDo}
 	}
 	return report, nil
+}
+
+// AssumeRefusal keeps the inspector from repeating a question to KICK that the API server has refused. The error may be nil.
+func (i *Inspector) AssumeRefusal(err error) { i.askErr = cmp.Or(i.askErr, err) }
+
+// ToReplace gathers the facts of Report, and returns a function that gives explain's advice for each way to replace the Pods. Use the
+// inspector for nothing else afterwards.
+func (i *Inspector) ToReplace(ctx context.Context, key workload.Key) (func(replacement.Method) advice.Steps, error) {
+	i.advisesReplacement = true
+	target, err := i.cluster.Workload(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	input, err := i.gather(ctx, target, i.askInPlaceOfLedger(ctx, target))
+	if err != nil {
+		return nil, err
+	}
+	return input.ToReplace, nil
 }
 
 func (i *Inspector) note(format string, args ...any) {

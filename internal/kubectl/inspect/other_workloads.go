@@ -21,7 +21,7 @@ import (
 // checkConcurrency counts the restarts of other workloads, and says which limit is reached. Only the leader knows every slot, so the
 // request has the last word on a wait.
 func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (limitReached string, err error) {
-	if r.others, err = r.otherRequests(ctx); err != nil {
+	if r.others, err = r.otherRequests(ctx); err != nil || r.advisesReplacement {
 		return "", err
 	}
 	var quoted string
@@ -66,14 +66,18 @@ func (r *factReader) otherRequest(_ context.Context, key workload.Key) (*v1alpha
 	return r.others[key], nil
 }
 
-// otherRequests returns the requests that the user may see. A preview checks many workloads, and lists them once.
+// otherRequests returns the requests that the user may see. Advice for a replacement needs only those of the namespace.
 func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alpha1.KickRequest, error) {
-	if r.previewRequests != nil {
-		return r.previewRequests, nil
+	if r.listedRequests != nil {
+		return r.listedRequests, nil
 	}
 	var list v1alpha1.KickRequestList
-	err := r.cluster.Client.List(ctx, &list)
-	if apierrors.IsForbidden(err) {
+	var scope client.InNamespace
+	if r.advisesReplacement {
+		scope = client.InNamespace(r.target.Key.Namespace)
+	}
+	err := r.cluster.Client.List(ctx, &list, scope)
+	if apierrors.IsForbidden(err) && scope == "" {
 		r.note("restarts in other namespaces: you may not list kickrequests there, so only the KickRequest can show a wait for them")
 		r.othersForbidden = true
 		err = r.cluster.Client.List(ctx, &list, client.InNamespace(r.target.Key.Namespace))
@@ -85,8 +89,8 @@ func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alp
 	for i := range list.Items {
 		requests[workload.TargetOf(&list.Items[i])] = &list.Items[i]
 	}
-	if r.isPreview() {
-		r.previewRequests = requests
+	if r.isPreview() || r.advisesReplacement {
+		r.listedRequests = requests
 	}
 	return requests, nil
 }

@@ -29,6 +29,9 @@ func NewResolver(c *connection.Cluster, installed *installation.Manager) *facts.
 	}
 }
 
+// ReadablePolicies is a reader that leaves out the cluster policies and the namespace labels that the user may not read.
+func ReadablePolicies(reader client.Reader) client.Reader { return &policyReader{Reader: reader} }
+
 // ForbiddenPolicyReads says why the policies that were read through a NewResolver may be incomplete. It is empty if they are complete.
 func ForbiddenPolicyReads(resolver *facts.Resolver) []string {
 	return resolver.Cache.(*policyReader).forbiddenReads

@@ -69,6 +69,7 @@ func (m *Migration) compare() {
 	}
 	for _, w := range m.Workloads {
 		if slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.HasPaused(w) }) {
+			//nolint:gocritic // No policy selects it yet, and Reloader would have resumed it.
 			resume := fmt.Sprintf("kubectl rollout resume %s -n %s   # Reloader has paused it", w, w.Namespace)
 			m.setupCommands = append(m.setupCommands, resume)
 		}

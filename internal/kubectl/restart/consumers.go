@@ -20,6 +20,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/core/timeutil"
+	"github.com/kick-dev/kick/internal/kubectl/replacement"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/selection"
 	"github.com/kick-dev/kick/internal/kubectl/session"
@@ -73,6 +74,7 @@ func (r *consumerRestart) run(ctx context.Context) error {
 	if err := r.validateQuery(report); err != nil {
 		return err
 	}
+	report.Advise(ctx, r.Cluster, scan.Shown(report.AwaitingUser()))
 	var targets []consumer
 	for _, c := range notUpToDate(report) {
 		switch {
@@ -104,6 +106,7 @@ func (r *consumerRestart) run(ctx context.Context) error {
 		if err != nil {
 			return errors.Join(failures, err)
 		}
+		report.Advise(ctx, r.Cluster, scan.Shown(report.AwaitingUser()))
 		r.updateNotRestarted(report)
 	}
 	return errors.Join(failures, r.inputErr, r.printSummary(report, len(targets), len(restarts)))
@@ -200,7 +203,8 @@ func (r *consumerRestart) requestRestarts(ctx context.Context, targets []consume
 		restart.print(r.Console, forecasts[i])
 		restarts = append(restarts, restart)
 		if c.Target.Workload.RolloutState().Partitioned {
-			r.notRestarted[c.key()] = c.key() + ": its rolling update partition keeps old Pods; to fix: lower the partition"
+			r.notRestarted[c.key()] = textutil.JoinParts(c.key()+": its rolling update partition keeps old Pods",
+				replacement.LowerPartition.Pointer(advice.In(c.namespace, c.Owner)).String())
 		}
 	}
 	if installed, _ := r.Manager(ctx); hint && !installed.WithoutWebhooks() {
@@ -218,10 +222,11 @@ func (r *consumerRestart) blockedMessage(c consumer, restart requestedRestart, f
 		return c.namespace + ": " + c.Message()
 	case c.Target.Workload.RolloutState().Paused:
 		return c.key() + ": the restart waits, because the Deployment is paused; " +
-			advice.Resume.On(advice.In(c.namespace, c.Owner), "to fix").String()
+			replacement.Resume.Pointer(advice.In(c.namespace, c.Owner)).String()
 	case c.Target.BlockingPod != "":
 		return fmt.Sprintf("%s: its controller replaces no Pod while Pod %s is not ready; %s",
-			c.key(), c.Target.BlockingPod, advice.Delete.On(advice.In(c.namespace, "pod/"+c.Target.BlockingPod), "to fix"))
+			c.key(), c.Target.BlockingPod,
+			advice.Delete.On(advice.In(c.namespace, "pod/"+c.Target.BlockingPod), "once its image and the values are right"))
 	case forecast.stalled, forecast.needsAction && r.options.Override:
 		return c.key() + ": " + forecast.text
 	default:
@@ -279,8 +284,12 @@ func (r *consumerRestart) printSummary(report *scan.Report, targets, restarts in
 	case r.options.Wait && len(remaining) == 0:
 		r.PrintLine("%s: %s restarted", name, workloads)
 	case !r.options.Wait:
-		r.PrintLine("%s: %s will restart; before you revoke the old value, run: kubectl kick wait %[1]s %[3]s --expect KEY=FILE",
-			name, workloads, report.In.Flags())
+		wait := advice.Action{Verb: advice.Wait.Verb, Flags: "--expect KEY=FILE"}
+		if report.SourceUnreadable {
+			wait.Roles = advice.Editors
+		}
+		r.PrintLine("%s: %s will restart; %s", name, workloads,
+			wait.On(advice.Target{Name: name, Namespaces: report.In.Flags()}, "before you revoke the old value"))
 	}
 	if len(remaining) == 0 {
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -76,10 +77,10 @@ func warnOfPrice(ctx context.Context, s *session.Session, targets []*workload.Wo
 			report, err = inspector.Report(ctx, target)
 		}
 		if err != nil {
-			report.OverridePrice = []string{"cannot tell what the override bypasses: " + err.Error()}
+			report.OverridePrice = advice.Say("cannot tell what the override bypasses: " + err.Error())
 		}
 		for _, line := range report.OverridePrice {
-			s.PrintErrLine("Warning: %s in namespace %s: %s", target.Key.ID(), target.Key.Namespace, line)
+			s.PrintErrLine("Warning: %s in namespace %s: %s", target.Key.ID(), target.Key.Namespace, line.Text)
 		}
 	}
 	if more := len(targets) - maxInspected; more > 0 {

@@ -4,13 +4,11 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -38,9 +36,11 @@ func (i *inventory) check() *Report {
 	report := &Report{
 		Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads,
 		source: i.query.Source, withoutKick: i.kickAbsent() && len(i.policies)+len(i.requests) == 0,
-		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll, replacements: map[types.NamespacedName]advice.Steps{},
+		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll, manualSteps: map[ownerName]manualStep{},
+		SourceUnreadable: i.fromWebhookOnly, refusals: i.refusals,
 	}
 	report.Notes = i.allNotes()
+	report.Down = i.outages()
 	report.unhealthy = i.unhealthyWorkloads()
 	c.requested = map[string]freshness.Changes{}
 	c.stalled = map[string][]*v1alpha1.KickRequest{}
@@ -62,7 +62,11 @@ func (i *inventory) check() *Report {
 	}
 	for _, o := range i.withPods() {
 		c.checkOwner(o)
-		report.replacements[types.NamespacedName{Namespace: o.namespace, Name: o.String()}] = i.howToReplace(o)
+		step := manualStep{Restart: i.howToReplace(o)}
+		if o.workload != nil {
+			step.key = o.workload.Key
+		}
+		report.manualSteps[ownerName{Namespace: o.namespace, Name: o.String()}] = step
 		relevant := i.query.Source.Name == "" || i.metadata(source.Key{Namespace: o.namespace, Source: i.query.Source}) != nil
 		slices.Sort(o.typos)
 		if relevant {

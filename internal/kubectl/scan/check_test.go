@@ -120,6 +120,9 @@ func TestTheStateOfAPod(t *testing.T) {
 	}
 }
 
+// checkFirst ends a remedy that replaces the ready Pods of a managed workload, until Report.Advise has asked the gate.
+const checkFirst = "; to see whether that is safe now, run: kubectl kick explain deployment/web -n shop"
+
 func TestWhatWouldRestartThePods(t *testing.T) {
 	for name, tc := range map[string]struct {
 		edits         []edit
@@ -128,8 +131,8 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"no KICK":                       {nil, "nothing: KICK does not manage it", "kubectl rollout restart deployment/web -n shop"},
 		"KICK":                          {[]edit{managed}, "KICK", "kubectl kick wait secret/db -n shop"},
 		"a stopped KICK":                {[]edit{managed, stopped}, "nothing: KICK is not running", "kubectl kick doctor -n shop"},
-		"a dry run":                     {[]edit{managed, func(f *fixture) { f.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "kubectl rollout restart deployment/web -n shop"},
-		"a pause":                       {[]edit{managed, func(f *fixture) { f.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
+		"a dry run":                     {[]edit{managed, func(f *fixture) { f.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "somebody has to restart the workload" + checkFirst},
+		"a pause":                       {[]edit{managed, func(f *fixture) { f.web.Spec.Paused = true }}, "nothing: it is paused", "somebody has to resume the Deployment" + checkFirst},
 		"an ignored source":             {[]edit{managed, ignored}, "nothing: the Secret has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
 		"a deleted source":              {[]edit{managed, deleted}, "nothing: the Secret is missing", "create secret/db with the values that are valid now, or remove it from deployment/web"},
 		"a terminating Pod":             {[]edit{terminating}, "the termination of its old Pods", "kubectl kick wait secret/db -n shop"},
@@ -150,7 +153,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		},
 		"a correction for Pods that crash": {
 			[]edit{managed, crashing, corrected},
-			"KICK (PodsCrashing, but a newer change may fix the Pods)", "kubectl kick wait secret/db -n shop",
+			"KICK (PodsCrashing, but a newer change may fix the Pods)", "kubectl kick explain deployment/web -n shop",
 		},
 		"a newer change that only a running Pod lacks": {
 			[]edit{managed, crashing, scheduled(210), corrected},

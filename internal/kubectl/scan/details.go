@@ -13,6 +13,7 @@ import (
 // WriteDetails writes each source with its consumers and their Pods.
 func (r *Report) WriteDetails(out io.Writer) error {
 	w := text.NewWriter(out)
+	r.writeOutages(w)
 	for _, source := range r.Sources {
 		last := source.Age(r.Now)
 		if at := source.Time(); !at.IsZero() {

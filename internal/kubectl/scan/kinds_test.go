@@ -71,12 +71,13 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 		edits         []edit
 		summary, next string
 	}{
-		"OnDelete":                       {[]edit{managed, onDelete, ready}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
-		"OnDelete with a missing Pod":    {[]edit{managed, onDelete}, "nothing: its update strategy is OnDelete", "keep the ready Pods"},
-		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: its rolling update partition excludes some Pods", "lower the partition"},
+		"OnDelete":                       {[]edit{managed, onDelete, ready}, "nothing: its update strategy is OnDelete", "somebody has to delete the old Pods"},
+		"OnDelete without a policy":      {[]edit{onDelete, ready}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
+		"that with a missing Pod":        {[]edit{onDelete}, "nothing: its update strategy is OnDelete", "keep the ready Pods"},
+		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: its rolling update partition excludes some Pods", "somebody has to lower the partition"},
 		"a Rollout that no policy lists": {[]edit{managed, asArgoRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
-		"a managed Rollout":              {[]edit{managed, asArgoRollout, followsRollouts}, "KICK", "kubectl kick wait secret/db"},
-		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "delete the Pods of deployment/web"},
+		"a managed Rollout that is down": {[]edit{managed, asArgoRollout, followsRollouts}, "KICK", "kubectl kick explain rollout/web"},
+		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "somebody has to delete the old Pods"},
 		"a cluster policy":               {[]edit{managed, underClusterPolicy("prod")}, "KICK", "kubectl kick wait secret/db"},
 		"one for other namespaces":       {[]edit{managed, underClusterPolicy("test")}, "nothing: KICK does not manage it", "kubectl rollout restart"},
 	} {

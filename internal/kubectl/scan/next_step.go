@@ -11,7 +11,10 @@ import (
 func (r *Report) nextStep() advice.Steps {
 	if len(r.OldValue) > 0 {
 		return advice.Say("before you replace the old value, run this scan with --state FILE, " +
-			"and afterwards kubectl kick wait with the same file")
+			"which then prints the command that waits for the rotation")
+	}
+	if len(r.Down) > 0 {
+		return advice.Explain.On(advice.In(r.Down[0].Namespace, r.Down[0].Name), "")
 	}
 	if step := r.UserStep(); step != nil {
 		return step

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/kubectl/replacement"
 )
 
 // noteReader notes an owner that reads the old value, if replacing that value is not going to replace its Pods.
@@ -33,11 +34,11 @@ func (c *checker) afterNextChange(u *sourceUse) Restart {
 	case o.effective.Suspended():
 		return Restart{Summary: "its policy is suspended", Remedy: o.run(advice.Explain)}
 	case o.effective.DryRun():
-		return Restart{Summary: "its policy is in dry-run mode", Remedy: o.directRestart(c.now)}
+		return c.replacedBy(o, replacement.RestartDirectly).because("its policy is in dry-run mode")
 	case o.workload.RolloutState().Paused:
-		return Restart{Summary: "it is paused", Remedy: o.run(advice.Resume)}
+		return c.paused(o)
 	case o.workload.RolloutState().Partitioned:
-		return o.partitioned()
+		return c.partitioned(o)
 	default:
 		return Restart{}
 	}

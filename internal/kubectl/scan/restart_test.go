@@ -45,7 +45,7 @@ func TestTheRemedyWorksAndBringsNoOldValueBack(t *testing.T) {
 		"a Deployment's is":                     {[]edit{deleted}, "create secret/db with the values that are valid now, or remove it from deployment/web"},
 		"its template has moved on":             {[]edit{deleted, switched, paused}, "finish the rollout of deployment/web"},
 		"kubectl restarts no paused Deployment": {[]edit{paused}, "kubectl rollout resume deployment/web -n shop && " + restart},
-		"KICK restarts nothing in a dry run":    {[]edit{managed, ignored, dryRun}, restart},
+		"KICK restarts nothing in a dry run":    {[]edit{managed, ignored, dryRun}, "somebody has to restart the workload" + checkFirst},
 	} {
 		if got := inJSON(newFixture(tc.edits...).check().Sources[0].Consumers[0].Restart.Remedy); got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)

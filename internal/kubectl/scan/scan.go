@@ -1,4 +1,4 @@
-// Package scan finds the Pods that run on old Secrets and ConfigMaps, whoever owns the Pods and whether or not KICK is installed. It lists
+// Package scan finds the Pods that run on old Secrets and ConfigMaps, whoever owns the Pods and whether or not KICK is installed. Run lists
 // each kind once and writes nothing. It fetches only the metadata of sources, unless the query has values to compare. freshness.Check and
 // assess decide whether a Pod has a change.
 package scan
@@ -12,7 +12,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -24,6 +23,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/outage"
 )
 
 // Query says what to check. The zero value stands for all Pods and sources of the cluster.
@@ -88,6 +88,8 @@ type Report struct {
 	// ForbiddenReads lists what the user may not read, and Warnings the misspelt declarations of sources. Either may hide old Pods.
 	ForbiddenReads []string `json:"notSeen,omitempty"`
 	Warnings       []string `json:"warnings,omitempty"`
+	// Down lists the checked workloads that have no available Pod, unless their last restart has succeeded. It changes no result.
+	Down []outage.Workload `json:"down,omitempty"`
 	// Notes say what else limits the result.
 	Notes []string     `json:"notes,omitempty"`
 	Next  advice.Steps `json:"next"`
@@ -100,13 +102,17 @@ type Report struct {
 	manualReaders []string
 	// unhealthy are all such workloads, whatever they read.
 	unhealthy []revocation.Unhealthy
-	// listedPods are the Pods of a search, and replacements the results of HowToReplace.
-	listedPods   []revocation.ListedPod
-	replacements map[types.NamespacedName]advice.Steps
+	// listedPods are the Pods of a search.
+	listedPods  []revocation.ListedPod
+	manualSteps map[ownerName]manualStep
+	// refusals has the namespaces in which the user may not ask KICK's webhook.
+	refusals map[string]error
 	// startedAt and endedBy enclose the reads.
 	startedAt, endedBy time.Time
 	// UnusedCopiesUnseen is true if the user may not list the copies of the source, and KICK has reported only those that are in use.
 	UnusedCopiesUnseen bool `json:"-"`
+	// SourceUnreadable is true if the user may not read the source of the query, and so cannot use --expect.
+	SourceUnreadable bool `json:"-"`
 }
 
 // Source is a Secret or ConfigMap with its consumers, the worst first.
@@ -198,7 +204,8 @@ func checkNamespaces(ctx context.Context, cluster *connection.Cluster, query Que
 	merged := &Report{Now: cluster.Now().UTC(), In: query.In, Namespaces: namespaces, Sources: []Source{}}
 	merged.source = query.Source
 	merged.withoutKick = true
-	merged.replacements = map[types.NamespacedName]advice.Steps{}
+	merged.manualSteps = map[ownerName]manualStep{}
+	merged.refusals = map[string]error{}
 	merged.searched = query.OldValue != nil
 	for n, part := range parts {
 		switch {
@@ -226,7 +233,10 @@ func (r *Report) add(part *Report, namespace string) {
 	r.manualReaders = append(r.manualReaders, part.manualReaders...)
 	r.unhealthy = append(r.unhealthy, part.unhealthy...)
 	r.listedPods = append(r.listedPods, part.listedPods...)
-	maps.Copy(r.replacements, part.replacements)
+	maps.Copy(r.manualSteps, part.manualSteps)
+	maps.Copy(r.refusals, part.refusals)
+	r.Down = append(r.Down, part.Down...)
+	r.SourceUnreadable = r.SourceUnreadable || part.SourceUnreadable
 	r.Warnings = append(r.Warnings, part.Warnings...)
 	for _, forbiddenRead := range part.ForbiddenReads {
 		r.ForbiddenReads = append(r.ForbiddenReads, "Namespace "+namespace+": "+forbiddenRead)

@@ -7,7 +7,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/revocation"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
@@ -92,9 +91,4 @@ func (s *Source) MarkPossiblyOld(owner string, pods []types.UID, why string, res
 		consumer.Restart = restart
 	}
 	s.State = slices.MinFunc([]State{s.State, consumer.State}, State.Compare)
-}
-
-// HowToReplace says how a user replaces the Pods of an owner, whether or not KICK finds them stale.
-func (r *Report) HowToReplace(namespace, owner string) advice.Steps {
-	return r.replacements[types.NamespacedName{Namespace: namespace, Name: owner}]
 }

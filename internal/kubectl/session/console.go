@@ -42,3 +42,6 @@ func (w lockedWriter) Write(written []byte) (int, error) {
 	defer w.mutex.Unlock()
 	return w.out.Write(written)
 }
+
+// ClusterFlags implements text.Terminal.
+func (w lockedWriter) ClusterFlags() text.ClusterFlags { return text.FlagsOf(w.out) }

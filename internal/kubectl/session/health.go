@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/health"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // maxShownFailures is how many of KICK's failures a command prints before its own output.
@@ -19,14 +20,15 @@ const maxShownFailures = 3
 // caller has to call stop.
 func (s *Session) ReportHealth(ctx context.Context, namespaces ...string) (stop func()) {
 	s.Console = s.Synchronized()
+	s.HealthNamespaces = namespaces
 	s.HealthAtStart = s.Health(ctx, namespaces...)
-	shown := s.printNew(nil, HealthWarnings(s.HealthAtStart))
+	shown := s.PrintNewWarnings(nil, HealthWarnings(s.HealthAtStart))
 	ctx, cancel := context.WithCancel(ctx)
 	var polling sync.WaitGroup
 	polling.Go(func() {
 		for began := time.Now(); Sleep(ctx, max(health.PublishInterval/2, Backoff(time.Since(began)))); {
 			if current := s.Health(ctx, namespaces...); ctx.Err() == nil {
-				shown = s.printNew(shown, HealthWarnings(current))
+				shown = s.PrintNewWarnings(shown, HealthWarnings(current))
 			}
 		}
 	})
@@ -36,11 +38,11 @@ func (s *Session) ReportHealth(ctx context.Context, namespaces ...string) (stop 
 	}
 }
 
-// printNew prints the warnings that are not shown yet, and returns all warnings.
-func (c Console) printNew(shown, warnings []string) []string {
+// PrintNewWarnings prints the warnings that are not shown yet, and returns all warnings.
+func (c Console) PrintNewWarnings(shown, warnings []string) []string {
 	for _, warning := range warnings {
 		if !slices.Contains(shown, warning) {
-			c.PrintErrLine("Warning: %s", warning)
+			text.NewWriter(c.ErrOut).Parts("Warning: ", warning)
 		}
 	}
 	return warnings

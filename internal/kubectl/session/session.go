@@ -17,13 +17,15 @@ type Session struct {
 	Console
 	// HealthAtStart is set by ReportHealth.
 	HealthAtStart connection.Health
+	// HealthNamespaces are the namespaces that it is about. The empty namespace stands for all.
+	HealthNamespaces []string
 }
 
 // InNamespace returns a session for another namespace.
 func (s *Session) InNamespace(namespace string) *Session {
 	cluster := *s.Cluster
 	cluster.Namespace = namespace
-	return &Session{&cluster, s.Console, s.HealthAtStart}
+	return &Session{&cluster, s.Console, s.HealthAtStart, s.HealthNamespaces}
 }
 
 // ReadablePolicies returns the policies of the user's namespace. If the user may not read some policies, it prints a warning and sets

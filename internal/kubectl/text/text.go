@@ -31,7 +31,9 @@ func (w *Writer) Line(format string, args ...any) {
 }
 
 // Lines writes a text that has lines of its own.
-func (w *Writer) Lines(lines string) {
+func (w *Writer) Lines(lines string) { w.verbatim(w.InSameCluster(lines)) }
+
+func (w *Writer) verbatim(lines string) {
 	if w.err == nil {
 		_, w.err = io.WriteString(w.out, lines+"\n")
 	}
@@ -61,7 +63,7 @@ func (w *Writer) Table(rows func(row func(cells ...string))) {
 		w.err = err
 	}
 	for line := range strings.Lines(aligned.String()) {
-		w.Line("%s", strings.TrimRight(line, " \n"))
+		w.verbatim(strings.TrimRight(line, " \n"))
 	}
 }
 

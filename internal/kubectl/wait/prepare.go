@@ -44,7 +44,7 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 	r.search.Next = nil
 	switch {
 	case len(obstacles) == 0:
-		r.search.Next = r.stepAfterScan(options.StateFile)
+		r.search.Next = r.stepAfterScan(options)
 		if !r.Findings.Has(revocation.OldValueFound) {
 			s.PrintErrLine("Warning: the old value was not found, so this counts as a retry.")
 		}
@@ -55,7 +55,7 @@ func Prepare(ctx context.Context, s *session.Session, query scan.Query, options 
 		reasons := append([]string{shapeHints[options.OldValue.Shape()]}, r.sentences(obstacles)...)
 		if wasFinished {
 			reasons = slices.Insert(reasons, 0, options.StateFile+" is of a finished rotation: "+
-				"only if the files are still those of that rotation, go on with kubectl kick wait")
+				"only if the files are still those of that rotation, go on with: "+options.waitCommand())
 		} else {
 			reasons = append(reasons, statefile.LostAdvice...)
 		}
@@ -78,7 +78,7 @@ func (w *sourceWait) announce(continues bool) {
 }
 
 // stepAfterScan says how a rotation goes on.
-func (r *round) stepAfterScan(stateFile string) advice.Steps {
+func (r *round) stepAfterScan(options Options) advice.Steps {
 	var first advice.Steps
 	var step string
 	if r.Findings.Has(revocation.OldValueFound) {
@@ -93,7 +93,12 @@ func (r *round) stepAfterScan(stateFile string) advice.Steps {
 	} else if first = r.search.UserStep(); first != nil {
 		step = "then "
 	}
-	return append(first, advice.Say(step+"run kubectl kick wait with --state "+stateFile)...)
+	return append(first, advice.Say(step+"run: "+options.waitCommand())...)
+}
+
+// waitCommand needs no namespace, because the state file has them.
+func (o Options) waitCommand() string {
+	return "kubectl kick wait --old-value-file " + text.ShellQuoted(o.OldValueFile) + " --state " + text.ShellQuoted(o.StateFile)
 }
 
 // checkAfterRead gives KICK some time to read the last writes, so that a new label causes no doubt.

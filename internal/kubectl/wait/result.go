@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/replacement"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -24,8 +25,12 @@ type checkResult struct {
 	done, unverified bool
 	// routine is true if the line of a finished wait only says that the Pods are up to date.
 	routine bool
-	// belowPartition is true if Pods below the partition of a StatefulSet may be stale.
-	belowPartition bool
+	// belowPartition is the advice if Pods below the partition of a StatefulSet may be stale, and otherwise nil.
+	belowPartition advice.Steps
+	// down is the result of requeststatus.IsOutage.
+	down bool
+	// sourceForbidden is true if the user may not read some source, and so cannot see whether KICK leaves it out.
+	sourceForbidden bool
 	// assumed are the sources whose change the Pods are assumed to have.
 	assumed []sourceref.Source
 	// excluded are the sources of the workload that KICK does not follow. notInTemplate are the sources that only Pods name.
@@ -51,9 +56,12 @@ func (r checkResult) state() string { return withCrashes(r.line, r.crashes) }
 
 func deliveredResult(input explain.Input, podReport podreport.Report, readStates []facts.SourceReadState) checkResult {
 	result := checkResult{
-		done: true, unverified: podReport.Unverified.Any(), belowPartition: podReport.Unverified.Partition, assumed: podReport.Assumed,
+		done: true, unverified: podReport.Unverified.Any(), sourceForbidden: input.SourceForbidden, assumed: podReport.Assumed,
 		excluded: input.ExcludedSources(), notInTemplate: podReport.PodOnlySources,
 		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: podReport.Message(), routine: podReport.Routine(),
+	}
+	if podReport.Unverified.Partition {
+		result.belowPartition = replacement.LowerPartition.Pointer(advice.In(input.Namespace, input.Facts.Target))
 	}
 	for _, readState := range readStates {
 		if !readState.Forbidden { // KICK may follow the source by a policy that the user may not read.
@@ -99,7 +107,7 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 	case caveat != "":
 	case len(r.excluded) > 0:
 		s.PrintLine("%s: %s, except in the sources that KICK does not follow: %s", name, claim, formatSources(r.excluded))
-	case len(r.warnings) > 0:
+	case len(r.warnings) > 0, r.sourceForbidden:
 		s.PrintLine("%s: %s, in the sources that KICK follows", name, claim)
 	default:
 		s.PrintLine("%s: %s", name, claim)
@@ -123,8 +131,8 @@ func (r checkResult) printSummary(s *session.Session, name string, startedAt tim
 // unverifiedMessage says why some Pod may lack a change that its owner wants it to have, empty if none may.
 func (r checkResult) unverifiedMessage() string {
 	switch {
-	case r.belowPartition:
-		return "the Pods below the partition are not restarted until you lower it; " + r.line
+	case r.belowPartition != nil:
+		return textutil.JoinParts("KICK does not restart the Pods below the partition", r.line, r.belowPartition.String())
 	case r.unverified:
 		return r.line
 	case len(r.typos) > 0:

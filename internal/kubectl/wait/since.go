@@ -48,7 +48,7 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 func (w *waiter) olderMountMessage(class sourceref.Source, referenced assess.ReferencedDeployment) string {
 	hint := fmt.Sprintf("kubectl kick restart %s -n %s", w.key.ID(), w.key.Namespace)
 	if len(referenced.Pods) > 0 {
-		hint += ", and delete the Pods of deployment/" + referenced.Name
+		hint += "; KICK does not restart the Pods of deployment/" + referenced.Name + ", so somebody has to replace those"
 	}
 	return fmt.Sprintf("cannot verify that every Pod got new files of %s since %s; if the CSI driver's rotation is off, "+
 		"only new Pods get the files, so run: %s", class.DisplayName(), text.UTC(w.since), hint)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/revocation"
+	"github.com/kick-dev/kick/internal/kubectl/outage"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -20,9 +21,13 @@ import (
 type Options struct {
 	// OnOutcome gets the end of a wait for a source or for an old value, also of a failed one. It may be nil.
 	OnOutcome func(Outcome) error
+	// OnDown gets each workload that is down when the wait for it ends. It may be nil.
+	OnDown func(outage.Workload)
 	// Expected are the values that a source has to have, and OldValue is the value that has to be gone, nil for none.
 	Expected scan.Expected
 	OldValue *credential.Search
+	// OldValueFile is the file that OldValue was read from, for the advice.
+	OldValueFile string
 	// Unrelated are the sources whose earlier contents did not have the old value.
 	Unrelated revocation.Patterns
 	// StateFile keeps what the searches for the old value have seen, and is empty for none. It names the namespaces too.

@@ -41,6 +41,7 @@ func runWait(t *testing.T, objects ...client.Object) (string, error) {
 	}
 	web.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 	web.Spec.Template.Spec.Containers = []corev1.Container{app}
+	web.Status.AvailableReplicas = 1
 	objects = append(objects, web, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}})
 	var out bytes.Buffer
 	s := plugintest.NewSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)

@@ -34,8 +34,7 @@ func (t Terminal) Run(command string) string {
 	open := func(*genericclioptions.ConfigFlags, string) (*connection.Cluster, error) {
 		return t.session(&out).Cluster, nil
 	}
-	arguments := append(strings.Fields(command), "--kick-namespace="+simulator.KickNamespace)
-	kubectl.RunWith(QuietContext, open, "test", genericiooptions.IOStreams{Out: &out, ErrOut: &out}, arguments)
+	kubectl.RunWith(QuietContext, open, "test", genericiooptions.IOStreams{Out: &out, ErrOut: &out}, strings.Fields(command))
 	return out.String()
 }
 

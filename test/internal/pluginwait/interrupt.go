@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+
+	"github.com/kick-dev/kick/internal/testing/prose"
 )
 
 // Interrupt runs the plugin until its output has matched all the regular expressions, and then interrupts it. It fails unless the plugin
@@ -24,8 +26,8 @@ func Interrupt(plugin *exec.Cmd, patterns ...string) (stdout, stderr string, err
 	if err := plugin.Run(); plugin.ProcessState == nil {
 		return "", "", err
 	}
-	stdout = out.written.String()
-	stderr = errOut.written.String()
+	stdout = prose.Unwrapped(out.written.String())
+	stderr = prose.Unwrapped(errOut.written.String())
 	if plugin.ProcessState.ExitCode() != 1 || !strings.Contains(stderr, "interrupted while waiting") {
 		err = fmt.Errorf("the plugin should print %q and keep waiting, but ended with %s:\n%s%s",
 			patterns, plugin.ProcessState, stdout, stderr)
@@ -61,6 +63,6 @@ type stream struct {
 // Write implements io.Writer.
 func (s *stream) Write(chunk []byte) (int, error) {
 	s.written.Write(chunk)
-	s.watcher.see(s.written.String())
+	s.watcher.see(prose.Unwrapped(s.written.String()))
 	return len(chunk), nil
 }

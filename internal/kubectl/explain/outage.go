@@ -1,0 +1,34 @@
+package explain
+
+import (
+	"slices"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/textutil"
+)
+
+// withOutage says first that a workload is down, unless it is known that no policy selects it. It then advises neither a wait for the gate
+// nor "nothing".
+func (r Report) withOutage(answer Answer) Answer {
+	if unmanaged := len(r.Policies) == 0 && !r.PoliciesForbidden; unmanaged || !r.Down {
+		return answer
+	}
+	answer.State = "is down, and " + answer.State
+	answer.Why = textutil.JoinParts("the workload has no available Pod", answer.Why)
+	idle := r.Decision.Action == ActionNothing && r.Decision.Phase != string(v1alpha1.PhaseFailed)
+	switch {
+	case r.Problem != "":
+	case r.outageAdvice != nil && r.step.Block.Row().EndsWithTime:
+		answer.ToDo = r.outageAdvice
+	case r.outageAdvice != nil:
+		answer.ToDo = slices.Concat(advice.Say(r.step.Block.Row().Advice(advice.Target{})[0].Text), r.outageAdvice)
+	case idle && !r.sourceMissing && r.replacement == nil:
+		look := r.run(advice.Events, "to find out why")
+		if r.troubledPod != nil {
+			look = r.podAdvice()
+		}
+		answer.ToDo = append(look, advice.Say("if a value is the cause, fix the Secret or ConfigMap")...)
+	}
+	return answer
+}

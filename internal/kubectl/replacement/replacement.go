@@ -1,0 +1,133 @@
+// Package replacement is the one place that advises a user to replace the ready Pods of a managed workload. No check of the gate stops
+// such a step, so Advise runs the checks when the user asks. Text that is stored, or written without these facts, sends the user to
+// explain. The linter refuses this advice in other packages.
+package replacement
+
+import (
+	"slices"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/textutil"
+)
+
+// Method is a way to replace Pods.
+type Method int
+
+// The methods. The zero value is none.
+const (
+	// DeletePods is for OnDelete, and for the own Pods of a Deployment behind a workloadRef.
+	DeletePods Method = iota + 1
+	// DeleteReferencedPods is for the Argo Rollout that refers to such a Deployment.
+	DeleteReferencedPods
+	LowerPartition
+	// RestartDirectly restarts without KICK.
+	RestartDirectly
+	Resume
+	// ResumeAndRequest also requests a restart by KICK.
+	ResumeAndRequest
+)
+
+var awaited = map[Method]string{
+	DeletePods:       "somebody has to delete the old Pods",
+	LowerPartition:   "somebody has to lower the partition",
+	RestartDirectly:  "somebody has to restart the workload",
+	Resume:           "somebody has to resume the Deployment",
+	ResumeAndRequest: "somebody has to resume the Deployment, and request a restart",
+}
+
+// Pointer says what is awaited, and sends the user to explain. It is for a caller that lacks the facts for Advise.
+func (m Method) Pointer(target advice.Target) advice.Steps {
+	return append(advice.Say(awaited[m]), advice.Explain.On(target, advice.CheckFirst)...)
+}
+
+// Input holds the facts that explain gathers.
+type Input struct {
+	Kind        v1alpha1.WorkloadKind
+	Facts       *assess.Facts
+	Explanation request.Explanation
+	// LedgerForbidden, SourceForbidden, PodsForbidden and PoliciesForbidden say what the user may not read.
+	LedgerForbidden, SourceForbidden, PodsForbidden, PoliciesForbidden bool
+}
+
+// Advise first names whatever speaks against a method, and what the user cannot check. It then gives the step, unless new Pods are known
+// to fail. In that case it gives the way out.
+func Advise(in Input, method Method) advice.Steps {
+	input := in.Explanation.ReplacementInput()
+	pods := in.Facts.RolloutAt(input.Now)
+	step := method.step(in)
+	resumes := method == Resume || method == ResumeAndRequest
+	if resumes && in.Facts.Revision != nil && pods.AllPodsNew() { // The template is unchanged, so resuming replaces no Pod.
+		step[0].Action.ReplacesPods = false
+		return step
+	}
+	var warnings, wayOut advice.Steps
+	for _, found := range objections(in, input, method) {
+		warnings = append(warnings, advice.Step{Text: found.text, Block: found.reason})
+		wayOut = append(wayOut, found.wayOut...)
+	}
+	switch {
+	case wayOut != nil:
+		return slices.Concat(advice.Say("keep the ready Pods for now"), warnings, slices.Compact(wayOut))
+	case warnings != nil:
+		step = step.For("only if you accept that")
+	}
+	return slices.Concat(warnings, unchecked(in, input, warnings), step)
+}
+
+func (m Method) step(in Input) advice.Steps {
+	facts := in.Facts
+	target := advice.In(facts.Namespace, facts.Target)
+	switch m {
+	case DeletePods:
+		if in.Explanation.TemplateUsedElsewhere {
+			return deleteOwnPods(facts.Namespace, facts.Name)
+		}
+		return Deletion(facts.Target)
+	case DeleteReferencedPods:
+		return deleteOwnPods(facts.Namespace, facts.Referenced.Name)
+	case LowerPartition:
+		return replacing("lower the partition of " + facts.Target)
+	case RestartDirectly:
+		return DirectRestart(workload.Key{Namespace: facts.Namespace, Kind: in.Kind, Name: facts.Name}, facts.Rollout)
+	case ResumeAndRequest:
+		return advice.Action{First: resume, Verb: advice.Restart.Verb, Roles: advice.Editors, ReplacesPods: true}.On(target, "")
+	default:
+		return advice.Action{Verb: resume, Roles: advice.Editors, ReplacesPods: true}.On(target, "")
+	}
+}
+
+const resume = "kubectl rollout resume"
+
+func replacing(text string) advice.Steps {
+	return advice.Steps{{Text: text, Action: advice.Action{ReplacesPods: true}}}
+}
+
+func deleteOwnPods(namespace, deployment string) advice.Steps {
+	name := textutil.ObjectName(v1alpha1.Deployment, deployment)
+	scale := advice.Action{Verb: "kubectl scale", Flags: "--replicas=0", Roles: advice.Editors, ReplacesPods: true}
+	return append(Deletion(name), scale.On(advice.In(namespace, name), "if the Rollout can serve alone, to remove those Pods for good")...)
+}
+
+// Deletion is the step without any check. The linter allows it outside this package only for a workload that no policy selects.
+func Deletion(name string) advice.Steps { return replacing("delete the Pods of " + name) }
+
+// DirectRestart is like Deletion, for a workload whose controller replaces its Pods.
+func DirectRestart(key workload.Key, state rollout.State) advice.Steps {
+	name := key.ID().String()
+	if !workload.BuiltIn(key.Kind) {
+		name = key.Name
+	}
+	if state.Partitioned { // No restart replaces the Pods below the partition.
+		return replacing("delete the Pods of " + name + ", or lower its partition if you have changed the Pod template")
+	}
+	restart := advice.Action{Verb: workload.RestartCommand(key.Kind), Roles: advice.Editors, ReplacesPods: true}
+	if state.Paused {
+		restart.First = resume
+	}
+	return restart.On(advice.In(key.Namespace, name), "")
+}

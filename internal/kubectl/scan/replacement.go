@@ -1,0 +1,188 @@
+package scan
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/progress"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/replacement"
+)
+
+// This file has the remedies in which a user replaces Pods. For a managed workload they need the facts of explain, which a scan lacks.
+
+// ownerName is the namespace of an owner, with KIND/NAME.
+type ownerName = types.NamespacedName
+
+// manualStep is how a user replaces the Pods of an owner, whether or not KICK finds them stale. key is zero unless the owner is a workload.
+type manualStep struct {
+	Restart
+	key workload.Key
+}
+
+// replacedBy returns the remedy for a method, without a summary.
+func (i *inventory) replacedBy(o *owner, method replacement.Method) Restart {
+	mayBeManaged := o.effective.Managed() || len(i.forbiddenPolicyReads) > 0
+	if mayBeManaged && !i.kickAbsent() {
+		return Restart{Remedy: method.Pointer(o.target()), method: method}
+	}
+	return Restart{Remedy: o.withoutPolicy(method, i.now)}
+}
+
+// withoutPolicy is the remedy for a workload that has no gate.
+//
+//nolint:forbidigo // No policy selects the workload.
+func (o *owner) withoutPolicy(method replacement.Method, now time.Time) advice.Steps {
+	state := o.workload.RolloutState()
+	pods := &progress.Rollout{State: state, Snapshot: freshness.Snapshot{Pods: o.pods}, Now: now}
+	unready := slices.ContainsFunc(o.pods, func(pod freshness.Pod) bool { return pod.NotReady })
+	incomplete := unready || len(o.pods) < int(state.Replicas)
+	switch blocking := pods.PodBlockingRecreate(); {
+	case method == replacement.DeletePods && incomplete: // While one Pod is missing, Kubernetes may not replace the next either.
+		return advice.Explain.On(o.target(), "keep the ready Pods until you know why another is missing or not ready; to find out")
+	case method == replacement.DeletePods:
+		return replacement.Deletion(o.String())
+	case blocking != nil:
+		return advice.Say("check the node of pod/" + blocking.Name + " before you restart, because Recreate starts no Pod until it is gone")
+	default:
+		return replacement.DirectRestart(o.workload.Key, state)
+	}
+}
+
+func (i *inventory) paused(o *owner) Restart {
+	return i.replacedBy(o, replacement.Resume).because("it is paused")
+}
+
+func (i *inventory) partitioned(o *owner) Restart {
+	return i.replacedBy(o, replacement.LowerPartition).because("its rolling update partition excludes some Pods")
+}
+
+// howToReplace is the remedy of Report.HowToReplace.
+func (i *inventory) howToReplace(o *owner) Restart {
+	if o.workload == nil {
+		return Restart{Remedy: o.otherRestart().Remedy}
+	}
+	switch state := o.workload.RolloutState(); {
+	case o.templateUser != "", state.OnDelete:
+		return i.replacedBy(o, replacement.DeletePods)
+	case state.Partitioned, !o.effective.Managed(), o.effective.DryRun(), i.kickAbsent(), i.kickDown():
+		return i.replacedBy(o, replacement.RestartDirectly)
+	case state.Paused:
+		return i.replacedBy(o, replacement.ResumeAndRequest)
+	default:
+		return Restart{Remedy: o.run(advice.Restart)}
+	}
+}
+
+// HowToReplace says how a user replaces the Pods of an owner, whether or not KICK finds them stale.
+func (r *Report) HowToReplace(namespace, owner string) advice.Steps {
+	return r.manualSteps[ownerName{Namespace: namespace, Name: owner}].Remedy
+}
+
+// AwaitingUser names the managed workloads whose remedy is that the user replaces Pods, the worst first.
+func (r *Report) AwaitingUser() (owners []types.NamespacedName) {
+	seen := map[ownerName]bool{}
+	for _, source := range r.Sources {
+		for _, c := range source.Consumers {
+			if name := (ownerName{Namespace: source.Namespace, Name: c.Owner}); c.Restart.method != 0 && !seen[name] {
+				seen[name] = true
+				owners = append(owners, name)
+			}
+		}
+	}
+	return owners
+}
+
+// Shown returns as many owners as a list in a text shows.
+func Shown(owners []types.NamespacedName) []types.NamespacedName {
+	return owners[:min(len(owners), maxListItems)]
+}
+
+// adviceTimeout bounds Advise, which reads about ten lists for each workload.
+const adviceTimeout = 30 * time.Second
+
+// Advise replaces the pointers to explain by the advice of explain, for some owners. After an error or adviceTimeout the pointers stay,
+// and are still right. The report may be nil.
+func (r *Report) Advise(ctx context.Context, cluster *connection.Cluster, owners []types.NamespacedName) {
+	if r == nil {
+		return
+	}
+	advisers := r.gatherAdvice(ctx, cluster, owners)
+	for name, advise := range advisers {
+		if step := r.manualSteps[name]; step.method != 0 {
+			step.advise(advise)
+			r.manualSteps[name] = step
+		}
+	}
+	for _, source := range r.Sources {
+		for n, c := range source.Consumers {
+			if advise := advisers[ownerName{Namespace: source.Namespace, Name: c.Owner}]; advise != nil && c.Restart.method != 0 {
+				source.Consumers[n].Restart.advise(advise)
+				if slices.Equal(r.Next, c.Restart.Remedy) {
+					r.Next = source.Consumers[n].Restart.Remedy
+				}
+			}
+		}
+	}
+}
+
+// adviser is the result of inspect.Inspector.ToReplace.
+type adviser = func(replacement.Method) advice.Steps
+
+func (r *Restart) advise(advise adviser) {
+	steps := advise(r.method)
+	if r.alternative != nil {
+		r.alternative = steps
+		return
+	}
+	r.Remedy = steps
+	r.Unchecked = nil
+	for _, step := range steps {
+		if step.Unchecked {
+			r.Unchecked = append(r.Unchecked, step.Text)
+		}
+	}
+}
+
+func (r *Report) gatherAdvice(ctx context.Context, cluster *connection.Cluster, owners []ownerName) map[ownerName]adviser {
+	awaiting := map[ownerName]bool{}
+	for _, name := range r.AwaitingUser() {
+		awaiting[name] = true
+	}
+	byNamespace := map[string][]ownerName{}
+	for _, name := range owners {
+		if awaiting[name] || r.manualSteps[name].method != 0 {
+			byNamespace[name.Namespace] = append(byNamespace[name.Namespace], name)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+	defer cancel()
+	var mutex sync.Mutex
+	advisers := map[ownerName]adviser{}
+	namespaces := slices.Sorted(maps.Keys(byNamespace))
+	workqueue.ParallelizeUntil(ctx, parallelNamespaces, len(namespaces), func(n int) {
+		inspector, err := inspect.New(ctx, cluster, namespaces[n])
+		if err != nil {
+			return
+		}
+		inspector.AssumeRefusal(r.refusals[namespaces[n]])
+		for _, name := range byNamespace[namespaces[n]] {
+			if advise, err := inspector.ToReplace(ctx, r.manualSteps[name].key); err == nil {
+				mutex.Lock()
+				advisers[name] = advise
+				mutex.Unlock()
+			}
+		}
+	})
+	return advisers
+}
