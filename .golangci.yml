@@ -208,6 +208,8 @@ linters:
       - pattern: ^sourceref\.\w+$
         pkg: /internal/core/sourceref$
         msg: "the simulator takes only the name Source from sourceref"
+      - pattern: ^(replacement\.(Deletion|DirectRestart)|workload\.RestartCommand)$
+        msg: "this replaces ready Pods without a check: use replacement.Advise or Method.Pointer, unless no policy selects the workload"
 
     exhaustive:
       default-signifies-exhaustive: true
@@ -294,6 +296,9 @@ linters:
     - path: ^(cmd|hack|test)/
       linters: [forbidigo]
       text: only commands write
+    - path: ^internal/kubectl/replacement/|^test/|_test\.go$
+      linters: [forbidigo, gocritic]
+      text: this replaces ready Pods
     # A table of cases is long and has no branches to get lost in, and its rows read best on one line each.
     - path: _test\.go$
       linters: [funlen, gocyclo, lll, unparam]

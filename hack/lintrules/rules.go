@@ -22,3 +22,16 @@ func mixedCondition(m dsl.Matcher) {
 		`($_ || $_) && $_`, `$_ && ($_ || $_)`, `!($_ || $_) && $_`, `$_ && !($_ || $_)`,
 	).Report(`the condition mixes && and ||: give one part a name, or return early`)
 }
+
+// replacesReadyPods keeps the advice to replace ready Pods in internal/kubectl/replacement, which checks the gate first.
+func replacesReadyPods(m dsl.Matcher) {
+	advises := func(text dsl.Var) bool {
+		return text.Node.Is(`BasicLit`) && !text.Text.Matches(`somebody has to`) && text.Text.Matches(
+			`(?i)rollout resume|(run|use|with):? .?kubectl rollout restart [^i]|^"kubectl rollout restart( %|"| ")|\blower (the|its) partition|`+
+				`\bdelete (the|its|all|these|those)( \w+)? Pods\b`)
+	}
+	const message = `this replaces ready Pods without a check: use replacement.Advise or Method.Pointer, unless no policy selects the workload`
+	m.Match(`$x + $_`, `$_ + $x`, `$_ = $x`, `$_ := $x`, `return $x`, `const $_ = $x`, `var $_ = $x`).Where(advises(m["x"])).Report(message)
+	m.Match(`$_($x, $*_)`, `$_($_, $x, $*_)`, `$_($_, $_, $x, $*_)`, `$_{$*_, $_: $x, $*_}`, `$_{$x, $*_}`).Where(advises(m["x"])).Report(message)
+	m.Match(`$_{$*_, ReplacesPods: $_, $*_}`, `$_.ReplacesPods = $_`).Report(message)
+}
