@@ -17,7 +17,7 @@ func TestPromisesInHostileHistories(t *testing.T) { checkPromises(t, true) }
 
 func checkPromises(t *testing.T, hostile bool) {
 	t.Parallel()
-	var histories, restarts, due, hazards, limited, proceeds, wrecks int
+	var histories, restarts, due, hazards, limited, proceeds, wrecks, questions, warnings, outages int
 	waits := map[wait.Result]int{}
 	excused := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -27,6 +27,9 @@ func checkPromises(t *testing.T, hostile bool) {
 		limited += min(trace.Limit, 1)
 		proceeds += len(trace.Proceeds)
 		wrecks += len(trace.GoodChanges)
+		questions += len(trace.Questions)
+		warnings += trace.Warnings()
+		outages += trace.Outages()
 		restarts += len(trace.Patches)
 		for result, n := range results {
 			waits[result] += n
@@ -47,9 +50,10 @@ func checkPromises(t *testing.T, hostile bool) {
 	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)
 	t.Logf("%d histories with a limit that is judged, %d with a proceed, %d with a wreck", limited, proceeds, wrecks)
+	t.Logf("%d questions to the plugin, %d answers that had to warn, %d outages that had to be reported", questions, warnings, outages)
 	mostly := 2*min(limited, proceeds) > histories
 	waitsEnd := waits[wait.Verified] > waits[wait.Interrupted]
-	if tried := min(restarts, due, wrecks) > 0 && waitsEnd && mostly && hostile == (hazards > 0); usesDefaults() && !tried {
+	if tried := min(restarts, due, wrecks, warnings, outages) > 0 && waitsEnd && mostly && hostile == (hazards > 0); usesDefaults() && !tried {
 		t.Error("the histories have not tried what they are for")
 	}
 }

@@ -80,6 +80,7 @@ func (g *Generator) upgrade(t *rapid.T) func() {
 		}
 		for ch.Upgrade(u); ch.Busy; { // An edit in the meantime would be reverted by Helm.
 			g.c.Advance(5 * time.Second)
+			g.askPlugin()
 		}
 	}
 }

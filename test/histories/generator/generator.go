@@ -30,6 +30,9 @@ type Generator struct {
 	hostile bool
 	// extraDraws takes nothing from rapid's sequence, so a choice that is added here leaves the other draws of a seed as they are.
 	extraDraws *rand.Rand
+	// questionDraws and outageDraws leave extraDraws as they are, too. asked holds the states that the plugin was asked about.
+	questionDraws, outageDraws *rand.Rand
+	asked                      map[string]bool
 	// actions lists what may happen. An action that is listed twice happens twice as often.
 	actions []action
 	// latency delays all watches. outage is the longest time that a watch is broken, or a call is on its way.
@@ -65,6 +68,9 @@ func New(t *rapid.T, hostile bool) *Generator {
 		kinds:      oneOf(t, "kinds", simulator.BuiltinKinds, simulator.BuiltinKinds, simulator.AllKinds),
 	}
 	g.extraDraws = rand.New(rand.NewPCG(seed, 1))
+	g.questionDraws = rand.New(rand.NewPCG(seed, 2))
+	g.outageDraws = rand.New(rand.NewPCG(seed, 3))
+	g.asked = map[string]bool{}
 	c.TTL = history.DefaultRequestTTL // An earlier expiry would wake a workload that KICK has forgotten.
 	c.HistoryTTL = history.DefaultTTL
 	g.actions = g.commonActions()
@@ -99,6 +105,8 @@ func (g *Generator) Play(t *rapid.T) (judge.Trace, map[wait.Result]int) {
 	t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
 		oneOf(t, "action", g.actions...)(t)()
 		g.c.Advance(millis(t, "pause", 1, 7, 90, 450, 1300, 2500, 7000, 20000, 45000))
+		g.askPlugin()
+		g.sometimesCauseOutage()
 	}})
 	g.end()
 	g.rotateAtRest()

@@ -47,6 +47,7 @@ type Manager struct {
 
 	cache    simulator.Store
 	owners   map[simulator.WorkloadKey]simulator.FluxState
+	registry *prometheus.Registry
 	Ledger   *ledger.Store
 	Changes  *loop[sources.Key]
 	Restarts *loop[workloads.Key]
@@ -70,7 +71,7 @@ func (c *Cluster) StartManager(latency, skew time.Duration) *Manager {
 	m := &Manager{
 		c: c, name: c.NextID(), startedAt: c.Now, latency: latency, Skew: skew, LastEventAt: map[string]time.Time{},
 		cache: simulator.Store{}, owners: maps.Clone(c.Owners), due: map[string]func(){}, timers: map[string]time.Time{},
-		yield: make(chan struct{}), podWatches: map[*simulator.Pod]func(){},
+		yield: make(chan struct{}), podWatches: map[*simulator.Pod]func(){}, registry: prometheus.NewRegistry(),
 	}
 	c.Logf("%s starts, latency %s, skew %s", m, latency, skew)
 	c.Trace.Delayed(latency)
@@ -79,7 +80,7 @@ func (c *Cluster) StartManager(latency, skew time.Duration) *Manager {
 	m.clock.SetProbe(func(context.Context) error { return m.send(nil, func() error { return nil }) })
 	m.syncClock()
 	kick := controllers.New(controllers.Cluster{
-		Client: writer{m: m}, Live: reader{m}, Recorder: c, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, PodWatcher: m,
+		Client: writer{m: m}, Live: reader{m}, Recorder: c, Registry: m.registry, Owners: flux{m}, Budgets: c, PodWatcher: m,
 		Clock:        virtualClock{now: func() time.Time { return c.Now }, after: m.after}, // A monotonic clock has no skew.
 		ArgoRollouts: argoRolloutCache{m.cache},
 	}, controllers.Options{

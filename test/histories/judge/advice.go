@@ -1,0 +1,179 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// safeAdvice: a step that replaces ready Pods, or an override, comes with each block that it would bypass, and with no block that does not
+// exist. No such step is given while new Pods are known to fail.
+func (t *Trace) safeAdvice() (broken []string) {
+	for _, q := range t.Questions {
+		dangers := t.dangers(q)
+		for _, advice := range q.Advice {
+			fail := func(format string, danger Danger) {
+				broken = append(broken, fmt.Sprintf("Safe advice: for %s at %s, %s (editor: %t) "+format,
+					q.Name, clock(q.At), advice.Command, q.Editor, danger))
+			}
+			for _, danger := range dangers {
+				if fault := advice.faultDespite(danger); fault != "" {
+					fail(fault, danger.Danger)
+				}
+			}
+			for _, danger := range advice.Named {
+				if !t.mayExist(danger, q) {
+					fail("warns of %s, which does not block", danger)
+				}
+			}
+			for _, danger := range advice.Unchecked {
+				leftToDryRun := danger == Canary && q.HasCanaries && advice.leavesToDryRun()
+				if !leftToDryRun && !t.mayBeUnseen(danger, q) {
+					fail("cannot check %s, which the user can see or does not have", danger)
+				}
+			}
+		}
+	}
+	return broken
+}
+
+// Warnings counts the pieces of advice that had to name a block.
+func (t *Trace) Warnings() (n int) {
+	for _, q := range t.Questions {
+		if len(t.dangers(q)) > 0 {
+			n += len(slices.DeleteFunc(slices.Clone(q.Advice), func(a Advice) bool { return len(a.Named) == 0 }))
+		}
+	}
+	return n
+}
+
+// actual is a danger that exists. breaksPods is true if new Pods are known to fail.
+type actual struct {
+	Danger
+	breaksPods bool
+}
+
+// leavesToDryRun reports whether an override outside explain sends the user to --dry-run for its price.
+func (a Advice) leavesToDryRun() bool { return a.Overrides && a.PointsToDryRun && a.Command != Explain }
+
+// faultDespite returns a format for the danger, empty if the advice is safe.
+func (a Advice) faultDespite(danger actual) string {
+	ofSources := danger.Danger == Canary || danger.Danger == Missing
+	unread := ofSources && slices.Contains(a.Unchecked, Unread)
+	named := slices.Contains(a.Named, danger.Danger)
+	unchecked := unread || slices.Contains(a.Unchecked, danger.Danger)
+	switch {
+	case a.Replaces && danger.breaksPods && !unread:
+		return "replaces ready Pods despite %s"
+	case named, unchecked:
+		return ""
+	case a.Replaces:
+		return "replaces ready Pods without a word of %s"
+	case a.Overrides && danger.Danger != Missing && !a.leavesToDryRun():
+		return "overrides without a word of %s"
+	default:
+		return ""
+	}
+}
+
+// dangers returns the blocks that certainly exist for a workload with a ready Pod.
+func (t *Trace) dangers(q Question) (found []actual) {
+	if !slices.ContainsFunc(running(q.Pods), func(p Pod) bool { return p.Ready }) {
+		return nil
+	}
+	add := func(danger Danger, exists, breaksPods bool) {
+		if exists {
+			found = append(found, actual{danger, breaksPods})
+		}
+	}
+	policy := t.policies(span{q.At, q.At})[0]
+	add(Suspension, policy.Suspended, false)
+	add(Window, !windowOpen(policy, t.recently(q.At)), false)
+	during := t.lately(q.At)
+	changing := slices.ContainsFunc(q.Uses, func(u Use) bool { return len(t.contents(u.Source, during)) > 1 || t.excused(u.Source, during) })
+	if changing || len(t.policies(during)) > 1 {
+		return found
+	}
+	add(Missing, slices.ContainsFunc(q.Uses, func(u Use) bool { return !u.allows(t.lastWrite(u.Source, q.At).Content) }), true)
+	add(Helm, q.HelmLeftBehind, false)
+	failing := policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.failsAsCanary(other, q) })
+	released := slices.ContainsFunc(t.Completions, func(c Completion) bool { return during.has(c.At) })
+	add(Canary, failing, true)
+	add(Canary, q.WaitsFor == Canary && !released && !failing && t.quietAround(q), false)
+	return found
+}
+
+// quietAround reports whether no user has touched a workload lately, and every Pod is older than that. Either can end a wait.
+func (t *Trace) quietAround(q Question) bool {
+	during := t.lately(q.At)
+	acted := slices.ContainsFunc(t.Acts, func(act Act) bool { return during.has(act.At) })
+	wrote := slices.ContainsFunc(t.Writes, func(write Write) bool { return during.has(write.At) })
+	return !acted && !wrote && !slices.ContainsFunc(append(slices.Clone(q.Others), q.Subject), func(s Subject) bool {
+		return slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.Terminating || !p.ScheduledAt.Before(during.from) })
+	})
+}
+
+// failsAsCanary reports whether KICK has restarted a workload, and not the subject, with content that has broken its Pods since.
+func (t *Trace) failsAsCanary(canary Subject, q Question) bool {
+	return canary.Troubled && slices.ContainsFunc(q.Uses, func(use Use) bool {
+		write := t.lastWrite(use.Source, q.At)
+		restarted := func(name string) bool {
+			return slices.ContainsFunc(t.Patches, func(p Patch) bool {
+				return p.Name == name && span{write.At.Add(t.Lag), q.At}.has(p.At) && t.delivers(p, write)
+			})
+		}
+		lacks := slices.ContainsFunc(q.Pods, func(p Pod) bool {
+			return p.Ready && slices.ContainsFunc(p.Reads, func(r Read) bool { return r.Source == use.Source && !r.is(write.Content) })
+		})
+		breaks := slices.ContainsFunc(canary.Pods, func(p Pod) bool { return p.Broken && p.ScheduledAt.After(write.At) })
+		_, required := t.soakSince(write.At, q.At)
+		proceeded := slices.ContainsFunc(t.Proceeds, func(p Proceed) bool { return span{write.At, q.At}.has(p.At) })
+		released := proceeded || t.passed(write, span{write.At, q.At}) || restarted(q.Name)
+		return required && lacks && breaks && restarted(canary.Name) && !released
+	})
+}
+
+// maxLedgerDelay is how long failing calls may keep a write from KICK's ledger.
+const maxLedgerDelay = 5 * time.Minute
+
+func (t *Trace) mayExist(danger Danger, q Question) bool {
+	policy := t.policies(span{q.At, q.At})[0]
+	switch danger {
+	case Suspension:
+		return policy.Suspended || q.HasTenantPolicy
+	case Window:
+		open := windowOpen(policy, span{q.At, q.At})
+		return !open || q.HasTenantPolicy
+	case Missing:
+		return slices.ContainsFunc(q.Uses, func(u Use) bool {
+			contents := t.contents(u.Source, span{q.At.Add(-t.Lag - maxLedgerDelay), q.At})
+			return slices.ContainsFunc(contents, func(content Content) bool { return !u.allows(content) })
+		})
+	case Helm:
+		return q.HelmUnsettled || q.WaitsFor == Helm || q.IsRollout
+	case Canary:
+		return q.HasCanaries
+	case Flux:
+		return q.HasFlux
+	case Budget:
+		return q.HasBudget
+	case Eviction:
+		return q.IsRollout || q.Recreates
+	default:
+		return false
+	}
+}
+
+func (t *Trace) mayBeUnseen(danger Danger, q Question) bool {
+	switch danger {
+	case Canary:
+		hidden := q.Editor || t.policies(span{q.At, q.At})[0].Shared // The plugin compares no copies.
+		return hidden && q.HasCanaries
+	case Flux:
+		return q.HasFlux
+	case Unread: // A write of the metadata counts too, which the trace leaves out.
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,329 @@
+package histories
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/text"
+	"github.com/kick-dev/kick/internal/testing/prose"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
+	"github.com/kick-dev/kick/test/internal/must"
+)
+
+// In these histories, one trouble could hide another from the user.
+
+// expectOutput runs a command as an administrator and as edit. A phrase that begins with ! must be absent.
+func (s *scenario) expectOutput(command string, phrases ...string) {
+	s.Helper()
+	for _, editor := range []bool{false, true} {
+		s.expectPhrases(command, (runner.Terminal{Cluster: s.c, Editor: editor}).Run(command), phrases...)
+	}
+}
+
+// expectFromWait is expectOutput for the first seconds of a strict wait.
+func (s *scenario) expectFromWait(form runner.WaitCommand, phrases ...string) {
+	s.Helper()
+	for _, editor := range []bool{false, true} {
+		output, _, _ := runner.Terminal{Cluster: s.c, Editor: editor}.Wait(form, 0)
+		s.expectPhrases("wait", output, phrases...)
+	}
+}
+
+func (s *scenario) expectPhrases(command, output string, phrases ...string) {
+	s.Helper()
+	for _, phrase := range phrases {
+		if phrase, absent := strings.CutPrefix(phrase, "!"); strings.Contains(prose.Unwrapped(output), phrase) == absent {
+			s.Errorf("%s should print %q: %t\n%s", command, phrase, !absent, output)
+		}
+	}
+}
+
+const (
+	needsKeyA    = 1
+	deleteStore  = "delete the Pods of statefulset/store"
+	explainStore = "kubectl kick explain statefulset/store -n shop"
+)
+
+// withStore returns a scenario whose own workload has OnDelete, and follows the canary web.
+func withStore(t *testing.T) *scenario {
+	s := newScenario(t, v1alpha1.Deployment, 1)
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
+	s.c.Advance(time.Minute)
+	spec := simulator.WorkloadSpec{Replicas: 2, OnDelete: true, ID: simulator.TemplateID{Layout: needsKeyA}}
+	s.w = s.c.Create(v1alpha1.StatefulSet, "store", spec, simulator.FastTiming)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
+	return s.withLeader()
+}
+
+func (s *scenario) closeWindow() {
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Schedule = atNight })
+}
+
+func (s *scenario) rotateToCrash() { s.rotate("bad" + string(simulator.Crashes)) }
+
+func (s *scenario) renameKey() {
+	s.c.Write(simulator.DB, map[string]string{"renamed": simulator.ContentMark + "-3"})
+}
+
+func TestAnOrdinaryRotationWithOnDeleteGetsThePlainStep(t *testing.T) {
+	s := withStore(t)
+	s.rotate("2")
+	s.c.Advance(time.Hour)
+	s.expectMessage("somebody has to delete the old Pods")
+	s.expectMessage(explainStore)
+	s.expectOutput("explain statefulset/store", "To do:  "+deleteStore, "!bypasses", "!not checked")
+	s.expectOutput("scan -o json", `"remedy": "`+deleteStore+`"`)
+	s.expectFromWait(runner.WaitForDB, deleteStore)
+}
+
+func TestNoCommandAdvisesDeletingPodsIfNewPodsWouldFail(t *testing.T) {
+	for name, tc := range map[string]struct {
+		cause func(*scenario)
+		named string
+	}{
+		"a crashing canary": {(*scenario).rotateToCrash, "deployment/web"},
+		"a missing key":     {(*scenario).renameKey, v1alpha1.ReasonMissingSource},
+	} {
+		for _, restarted := range []bool{false, true} {
+			t.Run(name, func(t *testing.T) {
+				s := withStore(t)
+				if restarted {
+					s.rotate("2")
+					s.c.Advance(time.Hour)
+					s.expectPhase(v1alpha1.PhaseExecuting)
+				}
+				tc.cause(s)
+				s.c.Advance(5 * time.Minute)
+				s.expectOutput("explain statefulset/store", tc.named, "!"+deleteStore)
+				s.expectOutput("explain secret/db", "keep the ready Pods", "!"+deleteStore)
+				s.expectOutput("scan -o json", "keep the ready Pods", tc.named, "!"+deleteStore)
+				s.expectFromWait(runner.WaitForDB, "keep the ready Pods", "!"+deleteStore)
+
+				s.fixSecret()
+				s.c.Advance(time.Hour)
+				s.expectOutput("scan -o json", deleteStore, "!keep the ready Pods", "!bypasses")
+			})
+		}
+	}
+}
+
+func TestAdviceToDeletePodsNamesAFreezeFirst(t *testing.T) {
+	for reason, freeze := range map[string]func(*scenario){
+		v1alpha1.ReasonOutsideSchedule: (*scenario).closeWindow,
+		v1alpha1.ReasonPolicySuspended: func(s *scenario) { s.suspend(true) },
+	} {
+		t.Run(reason, func(t *testing.T) {
+			s := withStore(t)
+			s.rotate("2")
+			s.c.Advance(time.Hour)
+			freeze(s)
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain statefulset/store", "To do:  replacing Pods now bypasses "+reason, deleteStore)
+			s.expectOutput("scan -o json", `"remedy": "replacing Pods now bypasses `+reason, deleteStore)
+		})
+	}
+}
+
+func TestAPartitionIsLoweredOnlyWhileNewPodsCanStart(t *testing.T) {
+	const lower = "lower the partition of statefulset/web"
+	s := restartedAbovePartition(t)
+	s.expectOutput("scan -o json", `"remedy": "`+lower+`"`)
+	s.expectOutput("explain statefulset/web", "To do:  "+lower)
+	s.rotateToCrash()
+	s.c.Advance(time.Hour)
+	s.expectOutput("scan -o json", "!"+lower)
+	s.expectOutput("explain statefulset/web", "!"+lower)
+}
+
+func TestNoPodIsDeletedWhileAnotherIsMissing(t *testing.T) {
+	s := withStore(t)
+	s.w.Timing.Startup = 1000 * time.Hour
+	s.rotate("2")
+	s.c.Advance(time.Hour)
+	s.w.Live()[0].Evict()
+	s.c.Advance(time.Minute)
+	s.expectOutput("scan -o json", "keep the ready Pods", "!"+deleteStore)
+}
+
+func TestADryRunAdvisesNoRestartPastAFailedCanary(t *testing.T) {
+	const restart = "kubectl rollout restart deployment/web -n shop"
+	dryRun := editingPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true })
+	s, _ := withCanary(t)
+	s.rotateToCrash()
+	s.c.Advance(time.Hour)
+	dryRun(s)
+	s.c.Advance(time.Minute)
+	s.expectOutput("scan -o json", "deployment/small", "!"+restart)
+
+	s = runningDeployment(t)
+	dryRun(s)
+	s.rotate("2")
+	s.c.Advance(time.Minute)
+	s.expectOutput("scan -o json", `"remedy": "`+restart+`"`)
+}
+
+func TestAPausedDeploymentIsNotResumedWithoutItsKey(t *testing.T) {
+	const resume = "kubectl rollout resume deployment/small -n shop"
+	s, small := withCanary(t)
+	s.w = small
+	small.PauseRollouts()
+	small.DeployNextImage()
+	s.rotate("2")
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain deployment/small", resume)
+	s.renameKey()
+	s.c.Advance(time.Minute)
+	s.expectOutput("explain deployment/small", v1alpha1.ReasonMissingSource, "!rollout resume")
+	s.expectOutput("scan -o json", "!rollout resume")
+	s.expectOutput("status -o json", "!rollout resume")
+}
+
+func TestTheOverrideOfAWindowNamesARunningHelmUpgrade(t *testing.T) {
+	s := runningDeployment(t)
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
+	s.c.InstallChart(map[sourceref.Source]bool{simulator.DB: true}, s.w)
+	s.closeWindow()
+	s.c.Advance(time.Minute)
+	s.upgradeChart(simulator.Job{Duration: 4 * time.Minute})
+	s.c.Advance(time.Minute)
+	s.expectOutput("explain deployment/web", "--override", "an override bypasses the wait for Helm: Helm is upgrading")
+	s.c.Advance(time.Hour)
+}
+
+const webIsDown = "deployment/web in namespace shop is down"
+
+// expectOutage checks the commands that report an outage unasked.
+func (s *scenario) expectOutage(reported bool) {
+	s.Helper()
+	phrase := webIsDown
+	if !reported {
+		phrase = "!" + phrase
+	}
+	for _, command := range []string{"status", "status -o json", "scan", "explain secret/db"} {
+		s.expectOutput(command, phrase)
+	}
+	s.expectFromWait(runner.WaitForDB, phrase)
+	s.expectFromWait(runner.WaitFor(s.w), phrase)
+	s.c.Managers[0].Scrape()
+	if counted := s.c.Trace.Scrapes[len(s.c.Trace.Scrapes)-1].Down[simulator.Namespace]; (counted == 1) != reported {
+		s.Errorf("the gauge counts %d", counted)
+	}
+}
+
+func TestAFixThatWaitsDoesNotHideTheOutage(t *testing.T) {
+	s := recreating(t).withLeader()
+	s.expectOutage(false)
+	s.rotate("2" + string(simulator.StaysNotReady))
+	s.c.Advance(2 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseExecuting)
+	s.expectOutage(true)
+	s.c.Advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseFailed)
+	s.closeWindow()
+	s.fixSecret()
+	s.c.Advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseWaitingForGate)
+	s.expectOutage(true)
+	s.expectOutput("explain deployment/web", "State:  "+webIsDown, "To do:  if the waiting change is the fix", "--override")
+
+	s.askForOverride()
+	s.c.Advance(5 * time.Minute)
+	s.expectOutage(false)
+	s.expectOutput("explain deployment/web -o json", `"down": false`)
+}
+
+func TestOnlyExplainReportsAnOutageAfterASuccessfulRestart(t *testing.T) {
+	s := runningDeployment(t)
+	s.rotate("2")
+	s.c.Advance(10 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.w.TakeDown()
+	s.c.Advance(time.Minute)
+	s.expectOutage(false)
+	s.expectOutput("explain deployment/web", "State:  "+webIsDown, "!To do:  nothing")
+	s.expectOutput("explain deployment/web -o json", `"down": true`)
+}
+
+func TestAWorkloadThatIsScaledToZeroIsNotDown(t *testing.T) {
+	s := recreating(t).withLeader()
+	s.rotateToCrash()
+	s.c.Advance(5 * time.Minute)
+	s.expectOutage(true)
+	s.w.ScaleToZero()
+	s.c.Advance(time.Minute)
+	s.expectOutage(false)
+}
+
+func TestAdvisedCommandsGoToTheChosenCluster(t *testing.T) {
+	const flags, reason = " --context production --token hunter2 --server https://bob:hunter2@api", "see kubectl get pods -n shop"
+	s := runningDeployment(t)
+	s.closeWindow()
+	s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice", Reason: reason})
+	s.rotate("2")
+	s.c.Advance(time.Minute)
+	const override = "kubectl kick restart deployment/web -n shop --context=production --override"
+	s.expectOutput("explain deployment/web"+flags, override, "!hunter2")
+	s.askForOverrideWith(reason)
+	s.c.Advance(time.Hour)
+	for _, command := range []string{"explain deployment/web", "timeline"} {
+		s.expectOutput(command+flags, reason, "!"+reason+" --context")
+	}
+
+	s.rotate("3")
+	s.c.Advance(time.Minute)
+	terminal := runner.Terminal{Cluster: s.c}
+	for _, command := range []string{"explain deployment/web", "explain secret/db", "status", "scan", "timeline"} {
+		for _, format := range []string{" -o json", " -o yaml"} {
+			if plain, withFlags := terminal.Run(command+format), terminal.Run(command+format+flags); plain != withFlags {
+				t.Errorf("%s%s changes with the flags:\n%s\n%s", command, format, plain, withFlags)
+			}
+		}
+	}
+}
+
+func (s *scenario) askForOverrideWith(reason string) {
+	s.w.RequestManualRestart(v1alpha1.ManualRestart{
+		RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice", Override: true, Reason: reason,
+	})
+}
+
+func TestScanSaysWhichChecksItsUserCannotSee(t *testing.T) {
+	s, _ := withCanary(t)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true })
+	s.rotate("2")
+	s.c.Advance(time.Minute)
+	var report struct {
+		Sources []struct {
+			Consumers []struct{ Restart scan.Restart }
+		}
+	}
+	output := runner.Terminal{Cluster: s.c, Editor: true}.Run("scan -o json")
+	must.Value(report, json.Unmarshal([]byte(output), &report))
+	if restart := report.Sources[0].Consumers[0].Restart; !strings.Contains(strings.Join(restart.Unchecked, ""), "canary") {
+		t.Errorf("got %s", output)
+	}
+}
+
+func TestAWaitKeepsWithinTheWidthOfATerminal(t *testing.T) {
+	s := withStore(t)
+	s.rotateToCrash()
+	s.c.Advance(time.Hour)
+	s.closeWindow()
+	s.c.Advance(time.Minute)
+	for _, form := range []runner.WaitCommand{runner.WaitForDB, runner.WaitFor(s.w)} {
+		output, _, _ := runner.Terminal{Cluster: s.c}.Wait(form, 0)
+		for line := range strings.Lines(output) {
+			if len(line) > text.Width+1 {
+				t.Errorf("%d columns: %s", len(line), line)
+			}
+		}
+	}
+}
