@@ -187,7 +187,8 @@ func (l *concurrencyLimiter) keepOrRelease(key workload.Key, spec gate.SlotSpec,
 	}
 }
 
-// release releases the slot of a workload whatever its status, and removes the workload from the waiting list.
+// release releases the slot of a workload whatever its status, and removes the workload from the waiting list. The controller calls it
+// directly if the workload is deleted, or if KICK cancels the restart of an Argo Rollout.
 func (l *concurrencyLimiter) release(key workload.Key) {
 	l.keepOrRelease(key, gate.SlotSpec{}, &v1alpha1.KickRequestStatus{})
 }
