@@ -26,9 +26,9 @@ func mixedCondition(m dsl.Matcher) {
 // replacesReadyPods keeps the advice to replace ready Pods in internal/kubectl/replacement, which checks the gate first.
 func replacesReadyPods(m dsl.Matcher) {
 	advises := func(text dsl.Var) bool {
-		return text.Node.Is(`BasicLit`) && !text.Text.Matches(`somebody has to`) && text.Text.Matches(
-			`(?i)rollout resume|(run|use|with):? .?kubectl rollout restart [^i]|^"kubectl rollout restart( %|"| ")|\blower (the|its) partition|`+
-				`\bdelete (the|its|all|these|those)( \w+)? Pods\b`)
+		return text.Node.Is(`BasicLit`) && !text.Text.Matches(`somebody has to`) &&
+			(text.Text.Matches(`(?i)rollout resume|\blower (the|its) partition|\bdelete (the|its|all|these|those)( \w+)? Pods\b`) ||
+				text.Text.Matches(`(run|use|:) .?kubectl rollout restart|^"kubectl rollout restart( %| ?")`))
 	}
 	const message = `this replaces ready Pods without a check: use replacement.Advise or Method.Pointer, unless no policy selects the workload`
 	m.Match(`$x + $_`, `$_ + $x`, `$_ = $x`, `$_ := $x`, `return $x`, `const $_ = $x`, `var $_ = $x`).Where(advises(m["x"])).Report(message)

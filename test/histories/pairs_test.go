@@ -282,7 +282,8 @@ func TestAdvisedCommandsGoToTheChosenCluster(t *testing.T) {
 	terminal := runner.Terminal{Cluster: s.c}
 	for _, command := range []string{"explain deployment/web", "explain secret/db", "status", "scan", "timeline"} {
 		for _, format := range []string{" -o json", " -o yaml"} {
-			if plain, withFlags := terminal.Run(command+format), terminal.Run(command+format+flags); plain != withFlags {
+			plain := terminal.Run(command + format)
+			if withFlags := terminal.Run(command + format + flags); plain != withFlags {
 				t.Errorf("%s%s changes with the flags:\n%s\n%s", command, format, plain, withFlags)
 			}
 		}

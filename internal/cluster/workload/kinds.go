@@ -30,7 +30,7 @@ type kind struct {
 	newestRevisionIsCurrent bool
 }
 
-const rolloutRestart = "kubectl rollout restart"
+const rolloutRestart = "kubectl rollout restart" //nolint:gocritic // The linter checks the callers of RestartCommand.
 
 // kinds has a row for each value of v1alpha1.WorkloadKind.
 var kinds = map[v1alpha1.WorkloadKind]*kind{

@@ -1,10 +1,11 @@
 package explain
 
 import (
+	"slices"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
-	"slices"
 )
 
 // run advises a command for the workload.

@@ -44,7 +44,7 @@ func (w *Writer) parts(prefix string, indent int, message string) {
 // cutCommand finds no command if a sentence goes on after it, or only mentions it.
 func cutCommand(part string) (lead, command string) {
 	match := finalCommand.FindStringSubmatch(part)
-	if match == nil || strings.Contains(match[2], ", ") {
+	if len(match) == 0 || strings.Contains(match[2], ", ") {
 		return part, ""
 	}
 	if isCommand := strings.HasSuffix(match[1], ":") || strings.Contains(match[2], " -"); !isCommand {

@@ -22,7 +22,8 @@ func TestPartsWrapProseAndKeepACommandWhole(t *testing.T) {
 			t.Errorf("too wide: %s", line)
 		}
 	}
-	if got, want := prose.Unwrapped(out.String()), "Why:  "+cause+"\n      to find out, run: "+command+"\n"; got != want {
+	want := "Why:  " + cause + "\n      to find out, run: " + command + "\n"
+	if got := prose.Unwrapped(out.String()); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

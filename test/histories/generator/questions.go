@@ -54,7 +54,9 @@ func (g *Generator) stateWorthAsking(w *simulator.Workload) (state string, down 
 	switch {
 	case byUser && len(w.LackingSources()) > 0:
 		return fmt.Sprint("by a user", w.Spec.OnDelete, w.Spec.Paused, reason, g.troubles(w)), false
-	case status.Gate != nil && (status.Gate.Overridable || g.policy.Suspend):
+	case status.Gate == nil:
+		return "", false
+	case status.Gate.Overridable, g.policy.Suspend:
 		return fmt.Sprint("at the gate", reason, g.troubles(w)), false
 	default:
 		return "", false

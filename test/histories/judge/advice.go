@@ -90,7 +90,9 @@ func (t *Trace) dangers(q Question) (found []actual) {
 	add(Suspension, policy.Suspended, false)
 	add(Window, !windowOpen(policy, t.recently(q.At)), false)
 	during := t.lately(q.At)
-	changing := slices.ContainsFunc(q.Uses, func(u Use) bool { return len(t.contents(u.Source, during)) > 1 || t.excused(u.Source, during) })
+	changing := slices.ContainsFunc(q.Uses, func(u Use) bool {
+		return len(t.contents(u.Source, during)) > 1 || t.excused(u.Source, during)
+	})
 	if changing || len(t.policies(during)) > 1 {
 		return found
 	}
