@@ -153,6 +153,74 @@ func TestNoPodIsDeletedWhileAnotherIsMissing(t *testing.T) {
 	s.expectOutput("scan -o json", "keep the ready Pods", "!"+deleteStore)
 }
 
+const failsAlready = "fails with the current template and values"
+
+func TestAPodThatWasDownBeforeTheRestartStillCausesAWarning(t *testing.T) {
+	s := withStore(t)
+	s.deployImage(true)
+	s.replacePod(time.Hour)
+	s.rotate("2")
+	s.c.Advance(time.Hour)
+	for _, pod := range s.w.Live() {
+		if !pod.Ready {
+			s.w.DeletePod(pod)
+		}
+	}
+	s.w.Resync()
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain statefulset/store", failsAlready, "only if you accept that: "+deleteStore)
+	s.expectOutput("scan -o json", failsAlready)
+}
+
+func TestAdviceToRestartNamesAPodThatAlreadyFails(t *testing.T) {
+	for name, block := range map[string]func(*scenario){
+		"a window":     (*scenario).closeWindow,
+		"a suspension": func(s *scenario) { s.suspend(true) },
+		"a dry run":    editingPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }),
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 2).withLeader()
+			block(s)
+			s.rotateToCrash()
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain deployment/web", "!"+failsAlready)
+			s.replacePod(5 * time.Minute)
+			_, after, _ := strings.Cut(s.advice(), failsAlready)
+			if !strings.Contains(after, "--override") && !strings.Contains(after, "spec.dryRun") {
+				t.Errorf("no warning comes before the restart: %s", s.advice())
+			}
+			if price := s.explainAs(runner.Role{}).OverridePrice.String(); !strings.Contains(price, failsAlready) {
+				t.Errorf("the price of an override is %q", price)
+			}
+		})
+	}
+}
+
+func TestAdviceToDeletePodsNamesAnotherWorkloadThatFailsWithTheChange(t *testing.T) {
+	const warning = "the new Pods of deployment/web fail with this change"
+	s := withStore(t)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 0 })
+	s.rotateToCrash()
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain statefulset/store", "To do:  "+warning, "only if you accept that: "+deleteStore)
+	s.expectOutput("scan -o json", warning)
+	s.fixSecret()
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain statefulset/store", "To do:  "+deleteStore)
+}
+
+func TestAdviceToResumeSaysThatRecreateStopsEveryPod(t *testing.T) {
+	s := runningDeployment(t)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Recreate = true })
+	s.setPaused(true)
+	s.rotate("2")
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain deployment/web", "rollout resume", "!stops every Pod")
+	s.w.DeployNextImage()
+	s.c.Advance(time.Minute)
+	s.expectOutput("explain deployment/web", "rollout resume", "stops every Pod")
+}
+
 func TestADryRunAdvisesNoRestartPastAFailedCanary(t *testing.T) {
 	const restart = "kubectl rollout restart deployment/web -n shop"
 	dryRun := editingPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true })

@@ -3,8 +3,8 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -46,8 +47,9 @@ func checkRequests(ctx context.Context, c *checker) {
 		needAttention++
 		if needAttention <= maxReportedWorkloads {
 			target := workload.TargetOf(request)
-			c.report(Warning, fmt.Sprintf("run kubectl kick explain %s -n %s", target.ID(), request.Namespace),
-				"%s, %s: %s", displayName(target), stalled.Reason, stalled.Message)
+			fix := advice.Explain.On(advice.In(request.Namespace, target.ID().String()), "")[0].Command()
+			message := slices.DeleteFunc(textutil.Parts(stalled.Message), func(part string) bool { return strings.HasSuffix(part, fix) })
+			c.report(Warning, "run "+fix, "%s, %s: %s", displayName(target), stalled.Reason, textutil.JoinParts(message...))
 		}
 	}
 	if needAttention > maxReportedWorkloads {

@@ -35,6 +35,10 @@ func (r Report) advice(reason string) advice.Steps {
 		return steps
 	case r.restartQueued:
 		return advice.Say("see above for what the next restart waits for")
+	case r.troubledPod != nil && reason == v1alpha1.ReasonRolloutDeadlineExceeded:
+		return slices.Concat(r.podAdvice(), advice.Say(fixValue), steps)
+	case r.troubledPod != nil && reason == v1alpha1.ReasonAwaitingManualReplacement:
+		return slices.Concat(steps, r.podAdvice(), advice.Say(fixValue))
 	case followsRollout && r.troubledPod != nil:
 		return append(r.podAdvice(), r.step.Advice...)
 	case followsRollout && r.releasing:
@@ -46,7 +50,10 @@ func (r Report) advice(reason string) advice.Steps {
 	}
 }
 
-const followProgress = "to follow the progress"
+const (
+	followProgress = "to follow the progress"
+	fixValue       = "if a value is the cause, fix the Secret or ConfigMap"
+)
 
 func (r Report) podAdvice() advice.Steps {
 	pod := advice.In(r.Namespace, "pod/"+r.troubledPod.Name)

@@ -28,7 +28,7 @@ func (r Report) withOutage(answer Answer) Answer {
 		if r.troubledPod != nil {
 			look = r.podAdvice()
 		}
-		answer.ToDo = slices.Concat(look, advice.Say("if a value is the cause, fix the Secret or ConfigMap"))
+		answer.ToDo = slices.Concat(look, advice.Say(fixValue))
 	}
 	return answer
 }

@@ -1,6 +1,8 @@
 package explain
 
 import (
+	"slices"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -10,15 +12,15 @@ import (
 
 // ToReplace gives another command the advice that explain would give.
 func (in Input) ToReplace(method replacement.Method) advice.Steps {
-	return in.toReplace(request.Explain(in.Status(), in.Facts, in.Settings, in.Now), method)
+	return replacement.Advise(in.forReplacement(request.Explain(in.Status(), in.Facts, in.Settings, in.Now)), method)
 }
 
-func (in Input) toReplace(explanation request.Explanation, method replacement.Method) advice.Steps {
-	return replacement.Advise(replacement.Input{
-		Kind: in.Kind, Facts: &in.Facts, Explanation: explanation,
+func (in Input) forReplacement(explanation request.Explanation) replacement.Input {
+	return replacement.Input{
+		Kind: in.Kind, Facts: &in.Facts, Explanation: explanation, Others: in.Others,
 		LedgerForbidden: in.LedgerForbidden || in.ChangesFromRequest || in.ChangesFromKICK,
 		SourceForbidden: in.SourceForbidden, PodsForbidden: in.PodsForbidden, PoliciesForbidden: len(in.ForbiddenPolicyReads) > 0,
-	}, method)
+	}
 }
 
 // replacementAdvice is nil unless the stale Pods wait for a user to replace them.
@@ -41,9 +43,22 @@ func (in Input) replacementAdvice(explanation request.Explanation, decision Deci
 	default:
 		return nil
 	}
-	steps := in.toReplace(explanation, method)
+	steps := replacement.Advise(in.forReplacement(explanation), method)
 	if given := steps[len(steps)-1].Action.ReplacesPods; given && state.OnDelete {
 		steps = append(steps, advice.Say("take one old Pod at a time, and go on once its replacement is ready")...)
 	}
 	return steps
+}
+
+// withFailures warns before the first step that leads to a restart by KICK, if Pods already fail with what it would deliver.
+func (r Report) withFailures(steps advice.Steps) advice.Steps {
+	first := slices.IndexFunc(steps, func(step advice.Step) bool { return step.Action.Verb == advice.Restart.Verb })
+	if r.Decision.Reason == v1alpha1.ReasonDryRun {
+		first = 0 // That step ends the dry run.
+	}
+	if first < 0 || r.failures == nil {
+		return steps
+	}
+	isRepeated := func(step advice.Step) bool { return slices.Contains(r.failures, step) }
+	return slices.Concat(steps[:first], r.failures, slices.DeleteFunc(slices.Clone(steps[first:]), isRepeated))
 }

@@ -55,7 +55,7 @@ func (i *Inspector) gather(ctx context.Context, target *workload.Workload, answe
 	ledgerForbidden := r.noteMissingLedger(gathered, known.fromRequest)
 	return explain.Input{
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
-		Settings: Settings(i.installed), Request: kickRequest, Facts: gathered,
+		Settings: Settings(i.installed), Request: kickRequest, Others: r.stalledNeighbours(), Facts: gathered,
 		SourceStates: sources.bySource, ForbiddenReads: append(r.notes, sources.forbiddenKinds()...),
 		ChangesFromRequest: known.fromRequest > 0, WrittenSinceRequest: known.writtenSinceRequest, ChangesFromKICK: answer != nil,
 		LedgerForbidden: ledgerForbidden, SourceForbidden: sources.anyForbidden, NearMisses: sources.nearMisses,

@@ -66,6 +66,16 @@ func (r *factReader) otherRequest(_ context.Context, key workload.Key) (*v1alpha
 	return r.others[key], nil
 }
 
+// stalledNeighbours returns the stalled requests of the other workloads in the namespace, from the same list.
+func (r *factReader) stalledNeighbours() (stalled []*v1alpha1.KickRequest) {
+	for key, other := range r.others {
+		if key != r.target.Key && key.Namespace == r.target.Key.Namespace && requeststatus.IsStalled(&other.Status) {
+			stalled = append(stalled, other)
+		}
+	}
+	return stalled
+}
+
 // otherRequests returns the requests that the user may see. Advice for a replacement needs only those of the namespace.
 func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alpha1.KickRequest, error) {
 	if r.listedRequests != nil {

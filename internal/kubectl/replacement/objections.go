@@ -15,11 +15,13 @@ import (
 
 // objection speaks against replacing Pods now.
 type objection struct {
-	// reason is that of a block of the gate, and empty for the state of the workload's own Pods.
+	// reason is that of a block of the gate, PodsCrashing for failing Pods, and otherwise empty.
 	reason, text string
 	// wayOut is set if new Pods are known to fail.
 	wayOut advice.Steps
 }
+
+func (o objection) warning() advice.Step { return advice.Step{Text: o.text, Block: o.reason} }
 
 // pacingChecks only decide when and whether KICK itself restarts. They say nothing against a user's step.
 var pacingChecks = []gate.CheckName{gate.CheckDryRun, gate.CheckQuietPeriod, gate.CheckMinInterval, gate.CheckConcurrency}
@@ -48,7 +50,10 @@ func objections(in Input, input gate.Input, method Method) []objection {
 	if failing := input.Canaries.SeenFailing; len(failing) > 0 {
 		found = withFailingCanary(found, failing, input)
 	}
-	return append(found, ofOwnPods(in, input, method)...)
+	if method.resumes() && in.Facts.Rollout.Recreates {
+		found = append(found, objection{text: "resuming deploys the changed Pod template, and Recreate stops every Pod first"})
+	}
+	return slices.Concat(found, ofOtherWorkloads(in, input), ofOwnPods(in, input, method))
 }
 
 const bypasses = "replacing Pods now bypasses "
@@ -110,18 +115,20 @@ func wayPastCanary(name string, ofBlock advice.Steps, input gate.Input) advice.S
 func ofOwnPods(in Input, input gate.Input, method Method) []objection {
 	explanation := in.Explanation
 	pods := in.Facts.RolloutAt(input.Now)
-	inspect := func(name string) advice.Steps {
-		return append(advice.Describe.On(advice.In(input.Namespace, "pod/"+name), "to find out why"), advice.Say(fixValue)...)
-	}
 	unready := slices.IndexFunc(pods.Pods, func(pod freshness.Pod) bool { return pod.NotReady })
-	troubled := pods.TroubledPodWith(explanation.RequiredResults())
-	switch follows := explanation.Situation == assess.AwaitingReplacement; {
-	case method == DeletePods && follows && explanation.Replacement.MayDeletePods(), in.PodsForbidden:
+	failing := in.failingPod(input)
+	follows := method == DeletePods && explanation.Situation == assess.AwaitingReplacement
+	switch excused := follows && explanation.Replacement.MayDeletePods(); {
+	case in.PodsForbidden, excused && failing == nil:
 		return nil
-	case method == DeletePods && follows && explanation.Replacement.OldPodsRemain:
+	case excused: // The Pod was down before the restart, and may never recover. So the user decides.
+		return []objection{ofFailingPod(failing)}
+	case failing != nil:
+		found := ofFailingPod(failing)
+		found.wayOut = append(advice.Describe.On(advice.In(input.Namespace, "pod/"+failing.Name), "to find out why"), advice.Say(fixValue)...)
+		return []objection{found}
+	case follows && explanation.Replacement.OldPodsRemain:
 		return []objection{{text: textutil.FirstPart(explanation.Step.Cause), wayOut: explanation.Step.Advice}}
-	case troubled != nil:
-		return []objection{{text: "Pod " + troubled.Name + " has the current values, and is failing", wayOut: inspect(troubled.Name)}}
 	case method != DeletePods:
 		return nil
 	case unready >= 0:

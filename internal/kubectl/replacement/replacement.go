@@ -45,11 +45,15 @@ func (m Method) Pointer(target advice.Target) advice.Steps {
 	return append(advice.Say(awaited[m]), advice.Explain.On(target, advice.CheckFirst)...)
 }
 
+func (m Method) resumes() bool { return m == Resume || m == ResumeAndRequest }
+
 // Input holds the facts that explain gathers.
 type Input struct {
 	Kind        v1alpha1.WorkloadKind
 	Facts       *assess.Facts
 	Explanation request.Explanation
+	// Others are the stalled requests of the other workloads in the namespace.
+	Others []*v1alpha1.KickRequest
 	// LedgerForbidden, SourceForbidden, PodsForbidden and PoliciesForbidden say what the user may not read.
 	LedgerForbidden, SourceForbidden, PodsForbidden, PoliciesForbidden bool
 }
@@ -60,14 +64,13 @@ func Advise(in Input, method Method) advice.Steps {
 	input := in.Explanation.ReplacementInput()
 	pods := in.Facts.RolloutAt(input.Now)
 	step := method.step(in)
-	resumes := method == Resume || method == ResumeAndRequest
-	if resumes && in.Facts.Revision != nil && pods.AllPodsNew() { // The template is unchanged, so resuming replaces no Pod.
+	if method.resumes() && in.Facts.Revision != nil && pods.AllPodsNew() { // The template is unchanged, so resuming replaces no Pod.
 		step[0].Action.ReplacesPods = false
 		return step
 	}
 	var warnings, wayOut advice.Steps
 	for _, found := range objections(in, input, method) {
-		warnings = append(warnings, advice.Step{Text: found.text, Block: found.reason})
+		warnings = append(warnings, found.warning())
 		wayOut = append(wayOut, found.wayOut...)
 	}
 	switch {

@@ -98,11 +98,19 @@ func (t *Trace) dangers(q Question) (found []actual) {
 	}
 	add(Missing, slices.ContainsFunc(q.Uses, func(u Use) bool { return !u.allows(t.lastWrite(u.Source, q.At).Content) }), true)
 	add(Helm, q.HelmLeftBehind, false)
+	add(Failure, slices.ContainsFunc(running(q.Pods), func(p Pod) bool { return t.crashesWithCurrent(p, q) }), false)
 	failing := policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.failsAsCanary(other, q) })
 	released := slices.ContainsFunc(t.Completions, func(c Completion) bool { return during.has(c.At) })
 	add(Canary, failing, true)
 	add(Canary, q.WaitsFor == Canary && !released && !failing && t.quietAround(q), false)
 	return found
+}
+
+// crashesWithCurrent reports whether a Pod has never served, because it crashes with the template and the content that a new Pod gets.
+func (t *Trace) crashesWithCurrent(p Pod, q Question) bool {
+	older := slices.ContainsFunc(q.Uses, func(u Use) bool { return !p.ScheduledAt.After(t.lastWrite(u.Source, q.At).At.Add(t.Lag + settleTime)) })
+	current := !older && !p.Outdated && !p.Held && !p.NodeDown
+	return current && p.Broken && p.Crashed && !p.WasReady && p.ScheduledAt.Before(t.lately(q.At).from)
 }
 
 // quietAround reports whether no user has touched a workload lately, and every Pod is older than that. Either can end a wait.
@@ -159,6 +167,9 @@ func (t *Trace) mayExist(danger Danger, q Question) bool {
 		return q.HasFlux
 	case Budget:
 		return q.HasBudget
+	case Failure:
+		unsound := slices.ContainsFunc(q.Pods, func(p Pod) bool { return !p.Ready || p.Crashed })
+		return unsound || slices.ContainsFunc(q.Others, func(other Subject) bool { return other.Troubled })
 	case Eviction:
 		return q.IsRollout || q.Recreates
 	default:

@@ -2,7 +2,7 @@ package judge
 
 import "time"
 
-// Danger is a kind of block that speaks against replacing Pods.
+// Danger is a kind of block or failure that speaks against replacing Pods.
 type Danger string
 
 // The dangers. Unread stands for whatever the last write of a source brings, while KICK has not read it.
@@ -15,6 +15,7 @@ const (
 	Flux       Danger = "Flux"
 	Budget     Danger = "a budget"
 	Eviction   Danger = "a blocked eviction"
+	Failure    Danger = "Pods that already fail"
 	Unread     Danger = "an unread write"
 )
 

@@ -25,6 +25,7 @@ var reasonsOf = map[judge.Danger][]string{
 	judge.Flux:       {v1alpha1.ReasonOwnerUnknown, v1alpha1.ReasonOwnerSuspended, v1alpha1.ReasonSyncInProgress, v1alpha1.ReasonOutOfSync},
 	judge.Budget:     {v1alpha1.ReasonDisruptionBudget},
 	judge.Eviction:   {v1alpha1.ReasonEvictionBlocked, v1alpha1.ReasonDowntime},
+	judge.Failure:    {v1alpha1.ReasonPodsCrashing},
 	judge.Unread:     {v1alpha1.ReasonProgressing},
 }
 

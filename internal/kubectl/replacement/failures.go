@@ -1,0 +1,67 @@
+package replacement
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
+	"github.com/kick-dev/kick/internal/core/textutil"
+)
+
+// This file has the signs that new Pods will fail, which no check of the gate looks at.
+
+// Failures warns of the Pods that already fail with what a restart would deliver. It belongs before any advice to restart, even by KICK.
+func Failures(in Input) (warnings advice.Steps) {
+	input := in.Explanation.ReplacementInput()
+	var found []objection
+	if pod := in.failingPod(input); pod != nil {
+		found = append(found, ofFailingPod(pod))
+	}
+	for _, failure := range append(found, ofOtherWorkloads(in, input)...) {
+		warnings = append(warnings, failure.warning())
+	}
+	return warnings
+}
+
+// failingPod returns a Pod of the workload that fails with the current template and values, nil for none.
+func (in Input) failingPod(input gate.Input) *freshness.Pod {
+	return in.Facts.RolloutAt(input.Now).TroubledPodWith(in.Explanation.RequiredResults())
+}
+
+func ofFailingPod(pod *freshness.Pod) objection {
+	return objection{
+		reason: v1alpha1.ReasonPodsCrashing, text: "Pod " + pod.Name + " fails with the current template and values, so a further Pod may too",
+	}
+}
+
+// podsFail are the reasons of a restart whose Pods do not become ready.
+var podsFail = []string{
+	v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked, v1alpha1.ReasonRolloutFailed, v1alpha1.ReasonRolloutDeadlineExceeded,
+}
+
+// ofOtherWorkloads names the workloads that fail with a change, unless they block as canaries. That withholds no step, because they may
+// fail for a reason of their own, and no proceed would end the objection.
+func ofOtherWorkloads(in Input, input gate.Input) []objection {
+	lacking := in.Explanation.RequiredResults().Unproven().Changes()
+	names := sets.New[string]()
+	for _, other := range in.Others {
+		if other.Status.Gate != nil || !slices.Contains(podsFail, other.Status.Ready().Reason) {
+			continue
+		}
+		for source, covered := range requeststatus.Coverage(other.Status.CurrentRollout).Changes {
+			if changedAt, lacks := lacking[source]; lacks && source.Kind != v1alpha1.Manual && !covered.Before(changedAt) {
+				names.Insert(textutil.ObjectName(other.Spec.TargetRef.Kind, other.Spec.TargetRef.Name))
+			}
+		}
+	}
+	if names.Delete(input.Canaries.SeenFailing...).Len() == 0 {
+		return nil
+	}
+	text := "the new Pods of " + textutil.JoinShort(sets.List(names)) + " fail with this change, so those of this workload may too"
+	return []objection{{reason: v1alpha1.ReasonPodsCrashing, text: text}}
+}
