@@ -71,7 +71,7 @@ func (a *adviceCheck) compare(r reader, own, admin map[string]typed) {
 	var told, known explain.Report
 	Expect(json.Unmarshal([]byte(own[explainAsJSON].stdout), &told)).To(Succeed(), own[explainAsJSON].text())
 	Expect(json.Unmarshal([]byte(admin[explainAsJSON].stdout), &known)).To(Succeed())
-	if told.Answer.State != known.Answer.State && !doubts.MatchString(told.Answer.State) {
+	if strings.TrimSuffix(told.Answer.State, ", as its KickRequest shows") != known.Answer.State && !doubts.MatchString(told.Answer.State) {
 		a.fault("%s is told that web %s, and the administrator that it %s", r.name, told.Answer.State, known.Answer.State)
 	}
 	if told.Result.Outcome != known.Result.Outcome && told.Result.Outcome != explain.Undecided && !doubts.MatchString(told.Answer.State) {

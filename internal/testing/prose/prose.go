@@ -13,12 +13,14 @@ func Unwrapped(output string) string {
 		return output
 	}
 	var joined []string
+	afterCommand := false
 	for line := range strings.SplitSeq(output, "\n") {
-		if last := len(joined) - 1; last >= 0 && continues(joined[last], line) {
+		if last := len(joined) - 1; last >= 0 && !afterCommand && continues(joined[last], line) {
 			joined[last] += " " + strings.TrimLeft(line, " ")
 		} else {
 			joined = append(joined, line)
 		}
+		afterCommand = strings.HasPrefix(strings.TrimLeft(line, " "), "kubectl ") && !strings.Contains(line, ",")
 	}
 	return strings.Join(joined, "\n")
 }
