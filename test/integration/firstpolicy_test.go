@@ -45,7 +45,7 @@ var _ = Describe("The first policy", func() {
 		create(ctx, p)
 		waitForPolicyCondition(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonNothingSelected, hint)
 		out, _, _ := kick(ctx, "doctor")
-		Expect(out).To(MatchRegexp(`WARNING +Policies +KickPolicy %s/web, NothingSelected: .*team=shop`, namespace))
+		Expect(out).To(MatchRegexp(`WARNING +Policies +KickPolicy %s/web, NothingSelected: .*\s+.*team=shop`, namespace))
 
 		change(ctx, w, func(w *appsv1.Deployment) { w.Labels["app"] = "web" })
 		waitForPolicyCondition(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, "in effect")

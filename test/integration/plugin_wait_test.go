@@ -107,7 +107,7 @@ var _ = Describe("kubectl kick wait", func() {
 		By("naming the copy that has not changed")
 		_, stderr = keepsWaiting(ctx, []string{"wait", "-A", "-l", "team=" + namespace, "--changed-since", since},
 			"have every change", "no source that KICK follows has changed")
-		Expect(stderr).To(And(MatchRegexp(other+".*no source that KICK follows has changed"), Not(ContainSubstring(namespace+";"))))
+		Expect(stderr).To(And(MatchRegexp(other+"(?s).*no source that KICK follows has changed"), Not(ContainSubstring(namespace+"\n"))))
 		Expect(pluginOutput(ctx, "wait", "-A", "-l", "team="+namespace)).To(And(ContainSubstring(namespace), ContainSubstring(other)))
 	}, NodeTimeout(pollTimeout*3))
 
