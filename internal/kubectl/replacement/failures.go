@@ -34,9 +34,8 @@ func (in Input) failingPod(input gate.Input) *freshness.Pod {
 }
 
 func ofFailingPod(pod *freshness.Pod) objection {
-	return objection{
-		reason: v1alpha1.ReasonPodsCrashing, text: "Pod " + pod.Name + " fails with the current template and values, so a further Pod may too",
-	}
+	text := "Pod " + pod.Name + " fails with the current template and values, so a further Pod may too"
+	return objection{reason: v1alpha1.ReasonPodsCrashing, text: text}
 }
 
 // podsFail are the reasons of a restart whose Pods do not become ready.

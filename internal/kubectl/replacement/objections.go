@@ -125,7 +125,8 @@ func ofOwnPods(in Input, input gate.Input, method Method) []objection {
 		return []objection{ofFailingPod(failing)}
 	case failing != nil:
 		found := ofFailingPod(failing)
-		found.wayOut = append(advice.Describe.On(advice.In(input.Namespace, "pod/"+failing.Name), "to find out why"), advice.Say(fixValue)...)
+		describe := advice.Describe.On(advice.In(input.Namespace, "pod/"+failing.Name), "to find out why")
+		found.wayOut = slices.Concat(describe, advice.Say(fixValue))
 		return []objection{found}
 	case follows && explanation.Replacement.OldPodsRemain:
 		return []objection{{text: textutil.FirstPart(explanation.Step.Cause), wayOut: explanation.Step.Advice}}

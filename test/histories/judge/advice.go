@@ -108,7 +108,9 @@ func (t *Trace) dangers(q Question) (found []actual) {
 
 // crashesWithCurrent reports whether a Pod has never served, because it crashes with the template and the content that a new Pod gets.
 func (t *Trace) crashesWithCurrent(p Pod, q Question) bool {
-	older := slices.ContainsFunc(q.Uses, func(u Use) bool { return !p.ScheduledAt.After(t.lastWrite(u.Source, q.At).At.Add(t.Lag + settleTime)) })
+	older := slices.ContainsFunc(q.Uses, func(u Use) bool {
+		return !p.ScheduledAt.After(t.lastWrite(u.Source, q.At).At.Add(t.Lag + settleTime))
+	})
 	current := !older && !p.Outdated && !p.Held && !p.NodeDown
 	return current && p.Broken && p.Crashed && !p.WasReady && p.ScheduledAt.Before(t.lately(q.At).from)
 }
