@@ -30,8 +30,9 @@ func replacesReadyPods(m dsl.Matcher) {
 			(text.Text.Matches(`(?i)rollout resume|\blower (the|its) partition|\bdelete (the|its|all|these|those)( \w+)? Pods\b`) ||
 				text.Text.Matches(`(run|use|:) .?kubectl rollout restart|^"kubectl rollout restart( %| ?")`))
 	}
-	const message = `this replaces ready Pods without a check: use replacement.Advise or Method.Pointer, unless no policy selects the workload`
+	const message = `this replaces ready Pods without a check: use replacement.Advise or Method.Pointer for a managed workload`
 	m.Match(`$x + $_`, `$_ + $x`, `$_ = $x`, `$_ := $x`, `return $x`, `const $_ = $x`, `var $_ = $x`).Where(advises(m["x"])).Report(message)
-	m.Match(`$_($x, $*_)`, `$_($_, $x, $*_)`, `$_($_, $_, $x, $*_)`, `$_{$*_, $_: $x, $*_}`, `$_{$x, $*_}`).Where(advises(m["x"])).Report(message)
+	m.Match(`$_($x, $*_)`, `$_($_, $x, $*_)`, `$_($_, $_, $x, $*_)`, `$_{$*_, $_: $x, $*_}`, `$_{$x, $*_}`).
+		Where(advises(m["x"])).Report(message)
 	m.Match(`$_{$*_, ReplacesPods: $_, $*_}`, `$_.ReplacesPods = $_`).Report(message)
 }
