@@ -172,12 +172,14 @@ func TestAPodThatWasDownBeforeTheRestartStillCausesAWarning(t *testing.T) {
 	s.expectOutput("scan -o json", failsAlready)
 }
 
+var blocksByPolicy = map[string]func(*scenario){
+	"a window":     (*scenario).closeWindow,
+	"a suspension": func(s *scenario) { s.suspend(true) },
+	"a dry run":    editingPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }),
+}
+
 func TestAdviceToRestartNamesAPodThatAlreadyFails(t *testing.T) {
-	for name, block := range map[string]func(*scenario){
-		"a window":     (*scenario).closeWindow,
-		"a suspension": func(s *scenario) { s.suspend(true) },
-		"a dry run":    editingPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }),
-	} {
+	for name, block := range blocksByPolicy {
 		t.Run(name, func(t *testing.T) {
 			s := newScenario(t, v1alpha1.Deployment, 2).withLeader()
 			block(s)
@@ -207,6 +209,65 @@ func TestAdviceToDeletePodsNamesAnotherWorkloadThatFailsWithTheChange(t *testing
 	s.fixSecret()
 	s.c.Advance(time.Hour)
 	s.expectOutput("explain statefulset/store", "To do:  "+deleteStore)
+}
+
+func TestAdviceNamesAFailingPodOfAnotherWorkloadThatKICKHasNotRestarted(t *testing.T) {
+	const warning = "of another workload fails with this change"
+	for name, block := range blocksByPolicy {
+		t.Run(name, func(t *testing.T) {
+			s := withStore(t)
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 0 })
+			block(s)
+			s.rotateToCrash()
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain deployment/web", "!"+warning)
+			s.replacePod(5 * time.Minute)
+			s.expectOutput("explain deployment/web", warning)
+			s.expectOutput("explain statefulset/store", "!"+warning)
+			s.fixSecret()
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain deployment/web", "!"+warning)
+		})
+	}
+}
+
+func TestAdviceToResumeNamesAnotherWorkloadThatFailsWithTheChange(t *testing.T) {
+	s := runningDeployment(t)
+	s.c.Create(v1alpha1.Deployment, "api", s.w.Spec, simulator.FastTiming)
+	s.setPaused(true)
+	s.c.Advance(time.Hour)
+	s.rotateToCrash()
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain deployment/web", "To do:  the new Pods of deployment/api fail with this change", "rollout resume")
+}
+
+func TestAdviceToEndASuspensionOrADryRunSendsTheUserToExplain(t *testing.T) {
+	const check = "to see whether that is safe now"
+	for _, name := range []string{"a dry run", "a suspension"} {
+		t.Run(name, func(t *testing.T) {
+			s := withStore(t)
+			blocksByPolicy[name](s)
+			s.rotateToCrash()
+			s.c.Advance(time.Minute)
+			s.replacePod(5 * time.Minute)
+			s.expectMessage(check + ", run: " + explainStore)
+			s.expectOutput("explain statefulset/store", "!"+check)
+			if name == "a suspension" {
+				s.expectOutput("scan", "spec.suspend: false", check+", run: kubectl kick explain")
+			}
+		})
+	}
+}
+
+func TestAdviceToDeleteTheOnlyPodSaysThatTheWorkloadGoesDown(t *testing.T) {
+	const warning = "it is down until the replacement is ready"
+	s := withStore(t)
+	s.rotate("2")
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain statefulset/store", deleteStore, "!"+warning)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 1 })
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain statefulset/store", deleteStore, warning)
 }
 
 func TestAdviceToResumeSaysThatRecreateStopsEveryPod(t *testing.T) {

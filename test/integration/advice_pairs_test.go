@@ -4,6 +4,7 @@ package integration
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -39,11 +40,13 @@ var _ = Describe("With two troubles at once,", func() {
 		}})
 		awaitReason(ctx, store, v1alpha1.ReasonAwaitingCanary)
 		bindReaders(ctx, s.namespace)
-		for _, r := range readers[1:] {
+		for _, r := range readers {
 			for _, question := range []string{"scan secret/db -o json", "explain secret/db"} {
-				Expect(r.types(ctx, "kubectl kick "+question+" -n "+s.namespace).text()).To(And(
-					ContainSubstring("keep the ready Pods"), Not(ContainSubstring(deletion)),
-				), "%s as %q", question, r.name)
+				answer := r.types(ctx, "kubectl kick "+question+" -n "+s.namespace).text()
+				Expect(answer).NotTo(ContainSubstring(deletion), "%s as %q", question, r.name)
+				if slices.Contains(r.roles, "edit") || r.isAdmin() { // The others may not list Secrets.
+					Expect(answer).To(ContainSubstring("keep the ready Pods"), "%s as %q", question, r.name)
+				}
 			}
 		}
 		progress, failure := keepsWaiting(ctx, []string{"wait", "secret/db", "-n", s.namespace}, "keep the ready Pods")

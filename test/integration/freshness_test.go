@@ -115,7 +115,7 @@ var _ = Describe("A partitioned StatefulSet", func() {
 		expectRestarts(ctx, 1, w)
 		Expect(pluginOutput(ctx, "wait", "sts/web", "-n", namespace)).
 			To(Equal("statefulset/web: the restart is complete and every Pod above the partition is up to date\n"))
-		Expect(waitFails(ctx, w, "--strict")).To(ContainSubstring("below the partition are not restarted until you lower it"))
+		Expect(waitFails(ctx, w, "--strict")).To(ContainSubstring("KICK does not restart the Pods below the partition"))
 
 		change(ctx, w, func(s *appsv1.StatefulSet) { s.Spec.UpdateStrategy.RollingUpdate.Partition = ptr.To[int32](0) })
 		waitForRollouts(ctx, w)

@@ -56,7 +56,7 @@ func TestAdviceToOverrideNamesWhatElseItBypasses(t *testing.T) {
 		input.BudgetMessage = "no disruptions"
 		tc.edit(&input)
 		steps, _ := gate.Evaluate(input).Advice(input)
-		if got := steps[1:].String(); got != textutil.JoinParts(tc.want...) {
+		if got := steps[2:].String(); got != textutil.JoinParts(tc.want...) {
 			t.Errorf("%s: %s", name, got)
 		}
 	}

@@ -20,10 +20,14 @@ func (r Report) advice(reason string) advice.Steps {
 	if steps == nil {
 		steps = row.Advice(advice.In(r.Namespace, r.Workload))
 	}
+	toItself := r.run(advice.Explain, advice.CheckFirst)[0]
+	steps = slices.DeleteFunc(slices.Clone(steps), func(step advice.Step) bool { return step == toItself })
 	followsRollout := row.EndsWithTime || reason == v1alpha1.ReasonPodsCrashing
 	switch {
-	case r.replacement != nil && reason == v1alpha1.ReasonDryRun:
+	case replacesPods(r.replacement) && reason == v1alpha1.ReasonDryRun:
 		return slices.Concat(steps, advice.Say("or do without KICK:"), r.replacement)
+	case r.replacement != nil && reason == v1alpha1.ReasonDryRun:
+		return slices.Concat(r.replacement, steps.For("after that"))
 	case r.replacement != nil:
 		return r.replacement
 	case r.step.Block == nil && row.Action == advice.Restart && r.unreadyBlocksRestart:

@@ -17,7 +17,7 @@ func (in Input) ToReplace(method replacement.Method) advice.Steps {
 
 func (in Input) forReplacement(explanation request.Explanation) replacement.Input {
 	return replacement.Input{
-		Kind: in.Kind, Facts: &in.Facts, Explanation: explanation, Others: in.Others,
+		Kind: in.Kind, Facts: &in.Facts, Explanation: explanation, Others: in.Others, FailingPods: in.FailingPods,
 		LedgerForbidden: in.LedgerForbidden || in.ChangesFromRequest || in.ChangesFromKICK,
 		SourceForbidden: in.SourceForbidden, PodsForbidden: in.PodsForbidden, PoliciesForbidden: len(in.ForbiddenPolicyReads) > 0,
 	}
@@ -44,17 +44,25 @@ func (in Input) replacementAdvice(explanation request.Explanation, decision Deci
 		return nil
 	}
 	steps := replacement.Advise(in.forReplacement(explanation), method)
-	if given := steps[len(steps)-1].Action.ReplacesPods; given && state.OnDelete {
-		steps = append(steps, advice.Say("take one old Pod at a time, and go on once its replacement is ready")...)
+	switch {
+	case !state.OnDelete, !replacesPods(steps):
+		return steps
+	case len(in.Facts.Pods) == 1:
+		return append(steps, advice.Say("it has only one Pod, so it is down until the replacement is ready")...)
+	default:
+		return append(steps, advice.Say("take one old Pod at a time, and go on once its replacement is ready")...)
 	}
-	return steps
+}
+
+func replacesPods(steps advice.Steps) bool {
+	return slices.ContainsFunc(steps, func(step advice.Step) bool { return step.Action.ReplacesPods })
 }
 
 // withFailures warns before the first step that leads to a restart by KICK, if Pods already fail with what it would deliver.
 func (r Report) withFailures(steps advice.Steps) advice.Steps {
 	first := slices.IndexFunc(steps, func(step advice.Step) bool { return step.Action.Verb == advice.Restart.Verb })
-	if r.Decision.Reason == v1alpha1.ReasonDryRun {
-		first = 0 // That step ends the dry run.
+	if r.Decision.Reason == v1alpha1.ReasonDryRun || r.Decision.Reason == v1alpha1.ReasonPolicySuspended {
+		first = 0 // That step ends the block.
 	}
 	if first < 0 || r.failures == nil {
 		return steps

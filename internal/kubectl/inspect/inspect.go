@@ -18,6 +18,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -44,6 +45,8 @@ type Inspector struct {
 	argoRollouts *workload.LiveArgoRollouts
 	// listedRequests holds the requests during a preview, or for ToReplace. Both check many workloads at one moment.
 	listedRequests map[workload.Key]*v1alpha1.KickRequest
+	// failingPods is nil until the Pods of the namespace are listed.
+	failingPods []freshness.Pod
 	// advisesReplacement is true once ToReplace was called.
 	advisesReplacement bool
 	// askErr is the error of a question to KICK. No further question follows, because each could take until its timeout.
@@ -97,7 +100,7 @@ func (i *Inspector) ReloadLedger(ctx context.Context) error {
 
 // Report gathers everything about a workload and explains what KICK decides.
 func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (explain.Report, error) {
-	input, err := i.gather(ctx, target, i.askInPlaceOfLedger(ctx, target))
+	input, err := i.gatherForAdvice(ctx, target)
 	if err != nil {
 		return explain.Report{}, err
 	}
@@ -126,7 +129,7 @@ func (i *Inspector) ToReplace(ctx context.Context, key workload.Key) (func(repla
 	if err != nil {
 		return nil, err
 	}
-	input, err := i.gather(ctx, target, i.askInPlaceOfLedger(ctx, target))
+	input, err := i.gatherForAdvice(ctx, target)
 	if err != nil {
 		return nil, err
 	}

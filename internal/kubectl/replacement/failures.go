@@ -2,6 +2,7 @@ package replacement
 
 import (
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -58,9 +59,30 @@ func ofOtherWorkloads(in Input, input gate.Input) []objection {
 			}
 		}
 	}
-	if names.Delete(input.Canaries.SeenFailing...).Len() == 0 {
+	var text string
+	switch pod := in.otherFailingPod(lacking); {
+	case names.Delete(input.Canaries.SeenFailing...).Len() > 0:
+		text = "the new Pods of " + textutil.JoinShort(sets.List(names)) + " fail with this change, so those of this workload may too"
+	case pod != "" && len(input.Canaries.SeenFailing) == 0:
+		text = "Pod " + pod + " of another workload fails with this change, so those of this workload may too"
+	default:
 		return nil
 	}
-	text := "the new Pods of " + textutil.JoinShort(sets.List(names)) + " fail with this change, so those of this workload may too"
 	return []objection{{reason: v1alpha1.ReasonPodsCrashing, text: text}}
+}
+
+// otherFailingPod names a failing Pod of another workload that has one of the changes, empty for none. No request shows such a Pod unless
+// a restart by KICK has created it.
+func (in Input) otherFailingPod(changes freshness.Changes) string {
+	for _, pod := range in.FailingPods {
+		if slices.ContainsFunc(in.Facts.Pods, func(own freshness.Pod) bool { return own.Name == pod.Name }) {
+			continue
+		}
+		for source, changedAt := range changes {
+			if len(pod.RefsTo(source)) > 0 && !pod.ScheduledAt.Before(changedAt.Truncate(time.Second)) {
+				return pod.Name
+			}
+		}
+	}
+	return ""
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -54,6 +55,8 @@ type Input struct {
 	Explanation request.Explanation
 	// Others are the stalled requests of the other workloads in the namespace.
 	Others []*v1alpha1.KickRequest
+	// FailingPods are those of the whole namespace.
+	FailingPods []freshness.Pod
 	// LedgerForbidden, SourceForbidden, PodsForbidden and PoliciesForbidden say what the user may not read.
 	LedgerForbidden, SourceForbidden, PodsForbidden, PoliciesForbidden bool
 }
@@ -64,9 +67,9 @@ func Advise(in Input, method Method) advice.Steps {
 	input := in.Explanation.ReplacementInput()
 	pods := in.Facts.RolloutAt(input.Now)
 	step := method.step(in)
-	if method.resumes() && in.Facts.Revision != nil && pods.AllPodsNew() { // The template is unchanged, so resuming replaces no Pod.
+	if method.resumes() && in.Facts.Revision != nil && pods.AllPodsNew() { // The template is unchanged, so only KICK will replace Pods.
 		step[0].Action.ReplacesPods = false
-		return step
+		return append(Failures(in), step...)
 	}
 	var warnings, wayOut advice.Steps
 	for _, found := range objections(in, input, method) {
@@ -74,6 +77,8 @@ func Advise(in Input, method Method) advice.Steps {
 		wayOut = append(wayOut, found.wayOut...)
 	}
 	switch {
+	case wayOut != nil && in.Facts.Rollout.Down():
+		return append(warnings, slices.Compact(wayOut)...)
 	case wayOut != nil:
 		return slices.Concat(advice.Say("keep the ready Pods for now"), warnings, slices.Compact(wayOut))
 	case warnings != nil:

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/internal/core/advice"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // nextStep prefers a step that the user has to take to waiting for KICK.
@@ -49,6 +48,8 @@ func (r *Report) UserStep() advice.Steps {
 			restart := consumer.Restart
 			troubled := len(consumer.Crashing()) > 0 && restart.duringRollout
 			switch {
+			case restart.EmergencyAdvice != nil && len(consumer.Crashing()) > 0: // The user is sent to explain for the first.
+				frozen = slices.Insert(frozen, 0, restart)
 			case restart.EmergencyAdvice != nil:
 				frozen = append(frozen, restart)
 			case !restart.Automatic:
@@ -62,8 +63,8 @@ func (r *Report) UserStep() advice.Steps {
 		return firstOf(remedy, inspection)
 	}
 	steps := advice.Say("wait, because " + frozen[0].Freeze)
-	if frozen[0].suspended {
-		steps = append(advice.Say(frozen[0].Freeze), requeststatus.PolicySuspended.Row().Advice(advice.Target{})...)
+	if frozen[0].endSuspension != nil {
+		steps = append(advice.Say(frozen[0].Freeze), frozen[0].endSuspension...)
 	}
 	for _, other := range frozen[1:] { // The command restarts them too, so their warnings count.
 		for _, step := range other.EmergencyAdvice {

@@ -99,6 +99,7 @@ func (t *Trace) dangers(q Question) (found []actual) {
 	add(Missing, slices.ContainsFunc(q.Uses, func(u Use) bool { return !u.allows(t.lastWrite(u.Source, q.At).Content) }), true)
 	add(Helm, q.HelmLeftBehind, false)
 	add(Failure, slices.ContainsFunc(running(q.Pods), func(p Pod) bool { return t.crashesWithCurrent(p, q) }), false)
+	add(Failure, !policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.crashesWithLacking(other, q) }), false)
 	failing := policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.failsAsCanary(other, q) })
 	released := slices.ContainsFunc(t.Completions, func(c Completion) bool { return during.has(c.At) })
 	add(Canary, failing, true)
@@ -113,6 +114,21 @@ func (t *Trace) crashesWithCurrent(p Pod, q Question) bool {
 	})
 	current := !older && !p.Outdated && !p.Held && !p.NodeDown
 	return current && p.Broken && p.Crashed && !p.WasReady && p.ScheduledAt.Before(t.lately(q.At).from)
+}
+
+// crashesWithLacking reports whether a neighbour has a Pod that crashes with the content that a ready Pod of the subject lacks.
+func (t *Trace) crashesWithLacking(other Subject, q Question) bool {
+	return other.Namespace == q.Namespace && slices.ContainsFunc(running(other.Pods), func(p Pod) bool {
+		return t.crashesWithCurrent(p, q) && slices.ContainsFunc(p.Reads, func(r Read) bool { return t.lacks(q, r.Source) })
+	})
+}
+
+// lacks reports whether a ready Pod of the subject has read other content than a source has now.
+func (t *Trace) lacks(q Question, source string) bool {
+	content := t.lastWrite(source, q.At).Content
+	return slices.ContainsFunc(q.Pods, func(p Pod) bool {
+		return p.Ready && slices.ContainsFunc(p.Reads, func(r Read) bool { return r.Source == source && !r.is(content) })
+	})
 }
 
 // quietAround reports whether no user has touched a workload lately, and every Pod is older than that. Either can end a wait.
@@ -134,14 +150,11 @@ func (t *Trace) failsAsCanary(canary Subject, q Question) bool {
 				return p.Name == name && span{write.At.Add(t.Lag), q.At}.has(p.At) && t.delivers(p, write)
 			})
 		}
-		lacks := slices.ContainsFunc(q.Pods, func(p Pod) bool {
-			return p.Ready && slices.ContainsFunc(p.Reads, func(r Read) bool { return r.Source == use.Source && !r.is(write.Content) })
-		})
 		breaks := slices.ContainsFunc(canary.Pods, func(p Pod) bool { return p.Broken && p.ScheduledAt.After(write.At) })
 		_, required := t.soakSince(write.At, q.At)
 		proceeded := slices.ContainsFunc(t.Proceeds, func(p Proceed) bool { return span{write.At, q.At}.has(p.At) })
 		released := proceeded || t.passed(write, span{write.At, q.At}) || restarted(q.Name)
-		return required && lacks && breaks && restarted(canary.Name) && !released
+		return required && t.lacks(q, use.Source) && breaks && restarted(canary.Name) && !released
 	})
 }
 
@@ -154,8 +167,8 @@ func (t *Trace) mayExist(danger Danger, q Question) bool {
 	case Suspension:
 		return policy.Suspended || q.HasTenantPolicy
 	case Window:
-		open := windowOpen(policy, span{q.At, q.At})
-		return !open || q.HasTenantPolicy
+		closed := policy.Zone != nil && q.At.In(policy.Zone).Minute() >= policy.OpenMinutes
+		return closed || q.HasTenantPolicy
 	case Missing:
 		return slices.ContainsFunc(q.Uses, func(u Use) bool {
 			contents := t.contents(u.Source, span{q.At.Add(-t.Lag - maxLedgerDelay), q.At})
@@ -170,8 +183,13 @@ func (t *Trace) mayExist(danger Danger, q Question) bool {
 	case Budget:
 		return q.HasBudget
 	case Failure:
-		unsound := slices.ContainsFunc(q.Pods, func(p Pod) bool { return !p.Ready || p.Crashed })
-		return unsound || slices.ContainsFunc(q.Others, func(other Subject) bool { return other.Troubled })
+		unsound := func(s Subject) bool {
+			return slices.ContainsFunc(s.Pods, func(p Pod) bool { return !p.Ready || p.Crashed })
+		}
+		return unsound(q.Subject) || slices.ContainsFunc(q.Others, func(other Subject) bool {
+			failsNearby := other.Namespace == q.Namespace && unsound(other)
+			return other.Troubled || failsNearby
+		})
 	case Eviction:
 		return q.IsRollout || q.Recreates
 	default:

@@ -12,14 +12,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/advice"
-	"github.com/kick-dev/kick/internal/kubectl"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -155,9 +153,7 @@ func (q question) wait(w *simulator.Workload) {
 
 func (q question) status() {
 	var out strings.Builder
-	open := func(*genericclioptions.ConfigFlags, string) (*connection.Cluster, error) { return q.Cluster, nil }
-	arguments := []string{"status", q.name, "-o", "json"}
-	kubectl.RunWith(QuietContext, open, "test", genericiooptions.IOStreams{Out: &out, ErrOut: io.Discard}, arguments)
+	runPlugin(q.Cluster, genericiooptions.IOStreams{Out: &out, ErrOut: io.Discard}, []string{"status", q.name, "-o", "json"})
 	var list struct{ Warnings []string }
 	must.Value(list, json.Unmarshal([]byte(out.String()), &list))
 	q.report("status", slices.Contains(list.Warnings, outage.Warnings([]outage.Workload{outage.Of(q.key)})[0]))

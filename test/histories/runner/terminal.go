@@ -31,11 +31,14 @@ func (t Terminal) session(out io.Writer) *session.Session {
 // Run returns all that a command prints. The command must not wait.
 func (t Terminal) Run(command string) string {
 	var out strings.Builder
-	open := func(*genericclioptions.ConfigFlags, string) (*connection.Cluster, error) {
-		return t.session(&out).Cluster, nil
-	}
-	kubectl.RunWith(QuietContext, open, "test", genericiooptions.IOStreams{Out: &out, ErrOut: &out}, strings.Fields(command))
+	runPlugin(t.session(&out).Cluster, genericiooptions.IOStreams{Out: &out, ErrOut: &out}, strings.Fields(command))
 	return out.String()
+}
+
+func runPlugin(cluster *connection.Cluster, streams genericiooptions.IOStreams, arguments []string) {
+	open := func(*genericclioptions.ConfigFlags, string) (*connection.Cluster, error) { return cluster, nil }
+	kubectl.RunWith(QuietContext, open, "test", streams, arguments)
+	cluster = nil // Cobra keeps each completion function for good, and with it open. That would keep every history in memory.
 }
 
 // WaitCommand is one of the two forms of the command wait.
