@@ -27,30 +27,42 @@ func (i *Inspector) gatherForAdvice(ctx context.Context, target *workload.Worklo
 	if err != nil || !lacksChange || i.isPreview() {
 		return input, err
 	}
-	if i.failingPods == nil {
-		i.failingPods, err = i.listFailingPods(ctx)
+	if !i.podsListed {
+		err = i.listFailingPods(ctx)
 	}
 	input.FailingPods = i.failingPods
 	return input, err
 }
 
-// listFailingPods returns nil only with an error.
-func (i *Inspector) listFailingPods(ctx context.Context) ([]freshness.Pod, error) {
-	failing := []freshness.Pod{}
+// UsePods spares the inspector a list. Together, the calls must pass all Pods of its namespace.
+func (i *Inspector) UsePods(pods []freshness.Pod) {
+	i.podsListed = true
+	for _, pod := range pods {
+		i.addIfFailing(pod)
+	}
+}
+
+func (i *Inspector) addIfFailing(pod freshness.Pod) {
+	if fails := pod.Failing || pod.CrashLooping(i.cluster.Now()); fails && !pod.Terminating() && pod.NodeLostAt.IsZero() {
+		i.failingPods = append(i.failingPods, pod)
+	}
+}
+
+func (i *Inspector) listFailingPods(ctx context.Context) error {
 	pages := pager.New(func(ctx context.Context, next metav1.ListOptions) (runtime.Object, error) {
 		var page corev1.PodList
 		err := i.cluster.Client.List(ctx, &page, client.InNamespace(i.namespace), client.Limit(next.Limit), client.Continue(next.Continue))
 		return &page, err
 	})
 	err := pages.EachListItem(ctx, metav1.ListOptions{}, func(item runtime.Object) error {
-		pod, runs := freshness.PodOf(item.(*corev1.Pod))
-		if fails := pod.Failing || pod.CrashLooping(i.cluster.Now()); runs && fails && !pod.Terminating() && pod.NodeLostAt.IsZero() {
-			failing = append(failing, pod)
+		if pod, runs := freshness.PodOf(item.(*corev1.Pod)); runs {
+			i.addIfFailing(pod)
 		}
 		return nil
 	})
 	if err != nil && !apierrors.IsForbidden(err) { // The list of the workload's own Pods has noted a missing permission.
-		return nil, fmt.Errorf("list the Pods of namespace %s: %w", i.namespace, err)
+		return fmt.Errorf("list the Pods of namespace %s: %w", i.namespace, err)
 	}
-	return failing, nil
+	i.podsListed = true
+	return nil
 }

@@ -45,8 +45,9 @@ type Inspector struct {
 	argoRollouts *workload.LiveArgoRollouts
 	// listedRequests holds the requests during a preview, or for ToReplace. Both check many workloads at one moment.
 	listedRequests map[workload.Key]*v1alpha1.KickRequest
-	// failingPods is nil until the Pods of the namespace are listed.
+	// failingPods are those of the namespace, once podsListed is true.
 	failingPods []freshness.Pod
+	podsListed  bool
 	// advisesReplacement is true once ToReplace was called.
 	advisesReplacement bool
 	// askErr is the error of a question to KICK. No further question follows, because each could take until its timeout.

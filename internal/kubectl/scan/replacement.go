@@ -108,6 +108,17 @@ func Shown(owners []types.NamespacedName) []types.NamespacedName {
 	return owners[:min(len(owners), maxListItems)]
 }
 
+func (i *inventory) allPods() map[string][][]freshness.Pod {
+	if selects := i.query.Labels != nil && !i.query.Labels.Empty(); selects || i.query.Pod != "" {
+		return nil
+	}
+	byNamespace := map[string][][]freshness.Pod{}
+	for _, o := range i.withPods() {
+		byNamespace[o.namespace] = append(byNamespace[o.namespace], o.pods)
+	}
+	return byNamespace
+}
+
 // adviceTimeout bounds Advise, which reads about ten lists for each workload.
 const adviceTimeout = 30 * time.Second
 
@@ -176,6 +187,9 @@ func (r *Report) gatherAdvice(ctx context.Context, cluster *connection.Cluster, 
 			return
 		}
 		inspector.AssumeRefusal(r.refusals[namespaces[n]])
+		for _, pods := range r.allPods[namespaces[n]] {
+			inspector.UsePods(pods)
+		}
 		for _, name := range byNamespace[namespaces[n]] {
 			if advise, err := inspector.ToReplace(ctx, r.manualSteps[name].key); err == nil {
 				mutex.Lock()
