@@ -184,8 +184,8 @@ func itSkipsTheReferencedDeployment() {
 		r.restartsOnce(ctx)
 		remedy := ContainSubstring("kubectl scale deployment/web -n " + namespace + " --replicas=0")
 		waitForMessage(ctx, d, v1alpha1.PhaseWaitingForRollout, "stale Pods of its own")
-		Expect(waitFails(ctx, r.Rollout, "--strict")).To(remedy)
-		Expect(waitFails(ctx, d)).To(remedy)
+		Expect(waitFails(ctx, r.Rollout, "--strict")).To(ContainSubstring("kubectl kick explain rollout/web"))
+		Expect(waitFails(ctx, d)).To(ContainSubstring("kubectl kick explain deployment/web"))
 		Expect(explanationOf(ctx, r.Rollout)).To(remedy)
 		Expect(explanationOf(ctx, d)).To(And(remedy, ContainSubstring("is stalled (OwnPodsStale)")))
 		Expect(pluginOutput(ctx, "status", "-n", namespace)).To(ContainSubstring(v1alpha1.ReasonOwnPodsStale))
@@ -221,7 +221,7 @@ func itSkipsTheReferencedDeployment() {
 		Expect(err).To(Satisfy(apierrors.IsNotFound))
 
 		By("following the advice of the Deployment's request")
-		waitForMessage(ctx, d, v1alpha1.PhaseWaitingForRollout, "delete them")
+		waitForMessage(ctx, d, v1alpha1.PhaseWaitingForRollout, "somebody has to replace those Pods")
 		nextSecond()
 		for _, pod := range podsOf(ctx, d) {
 			if pod.Labels[argo.HashLabel] == "" {

@@ -85,7 +85,7 @@ var _ = Describe("The rotation guide", func() {
 			}
 
 			By("starting again after the wait has succeeded")
-			Expect(run(commands)).To(MatchError(ContainSubstring("go on with kubectl kick wait")))
+			Expect(run(commands)).To(MatchError(ContainSubstring("kubectl kick wait --old-value-file old.txt --state rotation.json")))
 			Expect(reader.Type(ctx, wait)).To(Succeed())
 		}, NodeTimeout(pollTimeout*4))
 	}

@@ -87,7 +87,7 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
 
 		out, _, _ := kick(ctx, append([]string{"explain", "deploy/web"}, user...)...)
-		Expect(out).To(And(ContainSubstring("is stale"), Not(ContainSubstring("To do:  nothing"))))
+		Expect(out).To(And(ContainSubstring("is waiting (OutsideSchedule)"), Not(ContainSubstring("To do:  nothing"))))
 
 		By("a user who may read the ledger and KICK's Deployment")
 		reader := metav1.ObjectMeta{Namespace: kickNamespace, Name: "reader-of-" + namespace}
