@@ -136,7 +136,7 @@ func TestAPartitionIsLoweredOnlyWhileNewPodsCanStart(t *testing.T) {
 	const lower = "lower the partition of statefulset/web"
 	s := restartedAbovePartition(t)
 	s.expectOutput("scan -o json", `"remedy": "`+lower+`"`)
-	s.expectOutput("explain statefulset/web", "To do:  "+lower)
+	s.expectOutput("explain statefulset/web", "To do:  "+lower, "gets the current template and values")
 	s.rotateToCrash()
 	s.c.Advance(time.Hour)
 	s.expectOutput("scan -o json", "!"+lower)
@@ -264,10 +264,34 @@ func TestAdviceToDeleteTheOnlyPodSaysThatTheWorkloadGoesDown(t *testing.T) {
 	s := withStore(t)
 	s.rotate("2")
 	s.c.Advance(time.Hour)
-	s.expectOutput("explain statefulset/store", deleteStore, "!"+warning)
+	s.expectOutput("explain statefulset/store", deleteStore, "one old Pod at a time", "!"+warning)
+	s.expectOutput("scan", deleteStore, "one old Pod at a time", "!"+warning)
 	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Replicas = 1 })
 	s.c.Advance(time.Hour)
 	s.expectOutput("explain statefulset/store", deleteStore, warning)
+	s.expectOutput("scan", deleteStore, warning)
+	s.expectFromWait(runner.WaitForDB, deleteStore, warning)
+}
+
+func TestAdviceAtALimitNamesTheWorkloadThatFailsWithTheChange(t *testing.T) {
+	s := runningDeployment(t)
+	s.c.Create(v1alpha1.Deployment, "api", s.w.Spec, simulator.FastTiming)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.MaxConcurrent = new(int32(1)) })
+	s.c.Advance(time.Hour)
+	s.rotateToCrash()
+	s.c.Advance(5 * time.Minute)
+	s.expectOutput("explain --all", v1alpha1.ReasonConcurrencyLimit, "fail with this change, so those of this workload may too")
+}
+
+func TestAdviceToOverrideSaysThatAPauseStillBlocks(t *testing.T) {
+	s := runningDeployment(t)
+	s.closeWindow()
+	s.rotate("2")
+	s.c.Advance(time.Minute)
+	s.expectOutput("explain deployment/web", "--override", "!also paused")
+	s.setPaused(true)
+	s.c.Advance(time.Minute)
+	s.expectOutput("explain deployment/web", "--override", "also paused")
 }
 
 func TestAdviceToResumeSaysThatRecreateStopsEveryPod(t *testing.T) {

@@ -55,7 +55,7 @@ var _ = Describe("With two troubles at once,", func() {
 		By("advising it once the value is accepted")
 		pluginOutput(ctx, "proceed", "statefulset/store", "-n", s.namespace)
 		awaitReason(ctx, store, v1alpha1.ReasonAwaitingManualReplacement)
-		Expect(pluginOutput(ctx, "explain", "statefulset/store", "-n", s.namespace)).To(ContainSubstring("To do:  " + deletion))
+		Expect(pluginOutput(ctx, "explain", "statefulset/store", "-n", s.namespace)).To(ContainSubstring("only if you accept that: " + deletion))
 	}, NodeTimeout(pollTimeout*2))
 
 	It("an outage is reported while its fix waits, and the pasted advice ends it in the right cluster", func(ctx SpecContext) {

@@ -212,7 +212,7 @@ var _ = Describe("A source that two writers keep changing", func() {
 		Eventually(func() string { // The doctor reports the interval while the next restart waits for it.
 			diagnosis, _, _ := kick(ctx, "doctor")
 			return diagnosis
-		}).WithContext(ctx).Should(MatchRegexp(`deployment/web in namespace %s: KICK waits longer between restarts.*(left|right)`, namespace))
+		}).WithContext(ctx).Should(MatchRegexp(`deployment/web in namespace %s: KICK waits longer between restarts.*\n.*(left|right)`, namespace))
 		stop()
 		writers.Wait()
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)

@@ -100,7 +100,7 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 		Eventually(func() string {
 			out, _, _ := kick(ctx, append([]string{"explain", "deploy/web"}, user...)...)
 			return out
-		}).WithContext(ctx).Should(And(ContainSubstring("cannot be verified"), Not(ContainSubstring("without the ledger"))))
+		}).WithContext(ctx).Should(And(ContainSubstring("a policy that you cannot read may follow other changes"), Not(ContainSubstring("without the ledger"))))
 		keepsWaiting(ctx, append([]string{"wait", "deploy/web"}, user...), v1alpha1.ReasonOutsideSchedule)
 
 		change(ctx, wider, func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Schedule = windows() })

@@ -175,7 +175,7 @@ func (u *Usage) LimitMessage(spec SlotSpec, nameOtherNamespaces bool) string {
 	message := fmt.Sprintf("waiting for other restarts to finish: the %s is reached, and at the last check it was held by %s",
 		name, strings.Join(holders, ", and by "))
 	if u.BlockedByStalled(spec) && limit.HowToRaise != "" {
-		message = textutil.JoinParts(message+", all stalled", limit.HowToRaise)
+		message = textutil.JoinParts(message+", all stalled", limit.HowToRaise, "but that lets a bad value reach more Pods")
 	}
 	return message
 }

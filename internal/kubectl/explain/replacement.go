@@ -43,30 +43,31 @@ func (in Input) replacementAdvice(explanation request.Explanation, decision Deci
 	default:
 		return nil
 	}
-	steps := replacement.Advise(in.forReplacement(explanation), method)
-	switch {
-	case !state.OnDelete, !replacesPods(steps):
-		return steps
-	case len(in.Facts.Pods) == 1:
-		return append(steps, advice.Say("it has only one Pod, so it is down until the replacement is ready")...)
-	default:
-		return append(steps, advice.Say("take one old Pod at a time, and go on once its replacement is ready")...)
-	}
+	return replacement.Advise(in.forReplacement(explanation), method)
 }
 
 func replacesPods(steps advice.Steps) bool {
 	return slices.ContainsFunc(steps, func(step advice.Step) bool { return step.Action.ReplacesPods })
 }
 
-// withFailures warns before the first step that leads to a restart by KICK, if Pods already fail with what it would deliver.
+// withFailures warns first if Pods already fail with what a restart would deliver. Any way past a block leads to that restart.
 func (r Report) withFailures(steps advice.Steps) advice.Steps {
 	first := slices.IndexFunc(steps, func(step advice.Step) bool { return step.Action.Verb == advice.Restart.Verb })
-	if r.Decision.Reason == v1alpha1.ReasonDryRun || r.Decision.Reason == v1alpha1.ReasonPolicySuspended {
-		first = 0 // That step ends the block.
+	if r.step.Block != nil {
+		first = 0
 	}
 	if first < 0 || r.failures == nil {
 		return steps
 	}
 	isRepeated := func(step advice.Step) bool { return slices.Contains(r.failures, step) }
 	return slices.Concat(steps[:first], r.failures, slices.DeleteFunc(slices.Clone(steps[first:]), isRepeated))
+}
+
+// withPause adds to the advice for an override that it would restart nothing yet.
+func withPause(steps advice.Steps, paused bool) advice.Steps {
+	override := slices.IndexFunc(steps, func(step advice.Step) bool { return step.Action.Overrides() })
+	if !paused || override < 0 {
+		return steps
+	}
+	return slices.Insert(slices.Clone(steps), override, advice.Step{Text: "the workload is also paused, and no override bypasses that"})
 }

@@ -84,7 +84,22 @@ func Advise(in Input, method Method) advice.Steps {
 	case warnings != nil:
 		step = step.For("only if you accept that")
 	}
-	return slices.Concat(warnings, unchecked(in, input, warnings), step)
+	return slices.Concat(warnings, unchecked(in, input, warnings), step, method.caution(in.Facts))
+}
+
+// caution is for the steps that no rolling update limits. They also deploy a change of the Pod template, which no Pod may have tried.
+func (m Method) caution(facts *assess.Facts) advice.Steps {
+	const mayFail = "a new Pod gets the current template and values, and may fail"
+	var text string
+	switch {
+	case !facts.Rollout.OnDelete && !facts.Rollout.Partitioned, m.resumes(), m == DeleteReferencedPods:
+		return nil
+	case len(facts.Pods) == 1:
+		text = "it has only one Pod, so it is down until the replacement is ready"
+	default:
+		text = "take one old Pod at a time, and go on once its replacement is ready"
+	}
+	return advice.Steps{{Text: mayFail, Caution: true}, {Text: text, Caution: true}}
 }
 
 func (m Method) step(in Input) advice.Steps {

@@ -41,8 +41,10 @@ func continues(before, line string) bool {
 
 // textStart is the column at which the next part of a message would begin, after a label such as "Why:  ".
 func textStart(line string) int {
-	if label, isWarning := strings.CutPrefix(line, "Warning: "); isWarning {
-		return len(line) - len(label)
+	for _, label := range []string{"Warning: ", "Next: "} {
+		if strings.HasPrefix(line, label) {
+			return len(label)
+		}
 	}
 	return len(line) - len(strings.TrimLeft(line[max(strings.LastIndex(line, "  "), 0):], " "))
 }
