@@ -24,10 +24,8 @@ func (r Report) advice(reason string) advice.Steps {
 	steps = slices.DeleteFunc(slices.Clone(steps), func(step advice.Step) bool { return step == toItself })
 	followsRollout := row.EndsWithTime || reason == v1alpha1.ReasonPodsCrashing
 	switch {
-	case replacesPods(r.replacement) && reason == v1alpha1.ReasonDryRun:
-		return slices.Concat(steps, advice.Say("or do without KICK:"), r.replacement)
 	case r.replacement != nil && reason == v1alpha1.ReasonDryRun:
-		return slices.Concat(r.replacement, steps.For("after that"))
+		return r.inDryRun(steps)
 	case r.replacement != nil:
 		return r.replacement
 	case r.step.Block == nil && row.Action == advice.Restart && r.unreadyBlocksRestart:
@@ -52,6 +50,14 @@ func (r Report) advice(reason string) advice.Steps {
 	default:
 		return steps
 	}
+}
+
+// inDryRun combines the step that ends a dry run with the advice to restart without KICK, or with the way out that replaces it.
+func (r Report) inDryRun(end advice.Steps) advice.Steps {
+	if replacesPods(r.replacement) {
+		return slices.Concat(end, advice.Say("or do without KICK:"), r.replacement)
+	}
+	return slices.Concat(r.replacement, end.For("after that"))
 }
 
 const (
