@@ -194,7 +194,7 @@ func errorWithHint(err error) string {
 			"\nWithout KICK, you can use `kubectl kick scan` and `kubectl kick preview --offline`."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `in API group "kick.dev"`):
 		return message + "\nAsk an administrator to bind one of KICK's roles in each namespace, or cluster-wide for -A." +
-			" By default they are named kick-view (to read) and kick-restart (to wait and restart)."
+			" By default they are named kick-view (to read), kick-restart (to wait and restart) and kick-override."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `" cannot `): // A quota or a webhook forbids in other words.
 		return message + "\n" + text.ManualPage("kubectl-kick.md") + " lists the permissions that each command needs."
 	default:

@@ -481,3 +481,28 @@ func TestAWaitKeepsWithinTheWidthOfATerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceToRestartInADryRunSaysThatRecreateKeepsNoPod(t *testing.T) {
+	const caution = "the rollout keeps no old Pod"
+	s := runningDeployment(t)
+	blocksByPolicy["a dry run"](s)
+	s.rotate("2")
+	s.c.Advance(time.Minute)
+	s.expectOutput("scan", "rollout restart", "!"+caution)
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Recreate = true })
+	s.c.Advance(time.Minute)
+	s.expectOutput("scan", "rollout restart", caution)
+	s.expectOutput("scan -o json", `"remedy": "kubectl rollout restart deployment/web -n shop"`)
+	s.setPaused(true)
+	s.w.DeployNextImage()
+	s.c.Advance(time.Minute)
+	s.expectOutput("scan -o json", "resuming deploys the changed Pod template")
+}
+
+func TestAMessagePointsToTheDryRunOfAnOverride(t *testing.T) {
+	s := runningDeployment(t)
+	s.suspend(true)
+	s.rotate("2")
+	s.c.Advance(time.Minute)
+	s.expectMessage("--dry-run")
+}

@@ -107,9 +107,12 @@ func reportBlockingPolicy(c *checker, object v1alpha1.Policy) {
 	parsed, _ := policy.Parse(object) // A policy with errors is reported as stalled.
 	selectsNothing := ptr.Equal(object.State().MatchedWorkloads, new(int32(0)))
 	ready := meta.FindStatusCondition(object.State().Conditions, v1alpha1.ConditionReady)
-	const resume = "set spec.suspend to false when restarts may continue; " +
-		"before that, check with kubectl kick explain that no Pod fails with a waiting change; " +
-		"to switch KICK off instead, scale its Deployment to 0"
+	scope := c.scopeFlag()
+	if !parsed.Cluster {
+		scope = "-n " + object.GetNamespace()
+	}
+	resume := "set spec.suspend to false when restarts may continue; to switch KICK off instead, scale its Deployment to 0; " +
+		"to see whether restarts are safe now, run: kubectl kick explain --all " + scope
 	switch freeze := parsed.Schedule.DescribeFreeze(c.Now()); {
 	case parsed.Suspended && selectsNothing:
 	case parsed.Suspended && parsed.Cluster:

@@ -50,7 +50,8 @@ func objections(in Input, input gate.Input, method Method) []objection {
 	if failing := input.Canaries.SeenFailing; len(failing) > 0 {
 		found = withFailingCanary(found, failing, input)
 	}
-	if method.resumes() && in.Facts.Rollout.Recreates {
+	resumesFirst := method == RestartDirectly && in.Facts.Rollout.Paused && !in.Facts.RolloutAt(input.Now).AllPodsNew()
+	if resumes := method.resumes() || resumesFirst; resumes && in.Facts.Rollout.Recreates {
 		found = append(found, objection{text: "resuming deploys the changed Pod template, and Recreate stops every Pod first"})
 	}
 	return slices.Concat(found, ofOtherWorkloads(in, input), ofOwnPods(in, input, method))

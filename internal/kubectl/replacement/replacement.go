@@ -84,22 +84,26 @@ func Advise(in Input, method Method) advice.Steps {
 	case warnings != nil:
 		step = step.For("only if you accept that")
 	}
-	return slices.Concat(warnings, unchecked(in, input, warnings), step, method.caution(in.Facts))
+	return slices.Concat(warnings, unchecked(in, input, warnings), step, caution(in))
 }
 
-// caution is for the steps that no rolling update limits. They also deploy a change of the Pod template, which no Pod may have tried.
-func (m Method) caution(facts *assess.Facts) advice.Steps {
-	const mayFail = "a new Pod gets the current template and values, and may fail"
+// caution is for a replacement in which no rolling update keeps a ready Pod. That also deploys any change of the Pod template.
+func caution(in Input) advice.Steps {
+	state := in.Facts.Rollout
 	var text string
-	switch {
-	case !facts.Rollout.OnDelete && !facts.Rollout.Partitioned, m.resumes(), m == DeleteReferencedPods:
+	switch byUser := state.OnDelete || state.Partitioned; {
+	case !workload.BuiltIn(in.Kind), state.Down():
 		return nil
-	case len(facts.Pods) == 1:
-		text = "it has only one Pod, so it is down until the replacement is ready"
-	default:
+	case byUser && len(in.Facts.Pods) > 1:
 		text = "take one old Pod at a time, and go on once its replacement is ready"
+	case byUser:
+		text = "it has only one Pod, so it is down until the replacement is ready"
+	case !state.Surges && state.MinAvailable == 0:
+		text = "the rollout keeps no old Pod, so the workload is down until a new one is ready"
+	default:
+		return nil
 	}
-	return advice.Steps{{Text: mayFail, Caution: true}, {Text: text, Caution: true}}
+	return advice.Steps{{Text: "a new Pod gets the current template and values, and may fail", Caution: true}, {Text: text, Caution: true}}
 }
 
 func (m Method) step(in Input) advice.Steps {
