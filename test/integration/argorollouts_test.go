@@ -160,7 +160,7 @@ func itSkipsTheReferencedDeployment() {
 		create(ctx, source, d)
 		r := newFakeArgoRollout(ctx, argo.Referring(d, 2), d)
 		create(ctx, argoRolloutPolicy(namespace))
-		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, r.Rollout)
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, d) // A Rollout whose Pods are seconds younger than the Secret gets no request.
 		rewrite(ctx, source, "2")
 		keepsWaiting(ctx, waitOn(d), "restarting|Executing")
 		r.restartsOnce(ctx)
