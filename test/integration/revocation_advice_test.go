@@ -33,8 +33,12 @@ var _ = Describe("The advice of a rotation", func() {
 		rewrite(ctx, source, newPassword)
 		waits := p.wait(ctx, withState)
 		waits.print(ctx, "deployment/unmanaged")
+		awaitReason(ctx, paused, v1alpha1.ReasonPaused)
 		nextSecond()
-		for _, command := range regexp.MustCompile(`kubectl (rollout \S+ \S+ -n \S+)`).FindAllStringSubmatch(outputs[1], -1) {
+		toExplain := regexp.MustCompile(`kubectl kick (explain deployment/paused -n \S+)`).FindStringSubmatch(outputs[1])
+		Expect(toExplain).NotTo(BeEmpty(), "before the change, nobody can tell whether resuming will be safe")
+		advised := outputs[1] + pluginOutput(ctx, append(strings.Fields(toExplain[1]), p.users[1].flags...)...)
+		for _, command := range regexp.MustCompile(`kubectl (rollout \S+ \S+ -n \S+)`).FindAllStringSubmatch(advised, -1) {
 			kubectl(ctx, append(strings.Fields(command[1]), p.users[1].flags...)...)
 		}
 		Expect(waits.exit(ctx, 0)).To(noneMention("kickledgers"))
