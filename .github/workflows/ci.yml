@@ -25,7 +25,7 @@ jobs:
       matrix:
         part: [lint, test, race, histories, table, specs-1, specs-2, clusters, node, newest]
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - uses: ./.github/actions/run

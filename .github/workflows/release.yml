@@ -35,16 +35,16 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v7
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version: "1.26"
           check-latest: true
           cache: false # Nothing that another run wrote may get into a release.
       - run: make release VERSION="$GITHUB_REF_NAME" REPOSITORY="$GITHUB_REPOSITORY"
-      - uses: actions/upload-artifact@v7
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: dist
           path: dist
@@ -62,18 +62,19 @@ jobs:
       packages: write # the image, the chart and their signatures
       id-token: write # the identity that signs
     steps:
-      - uses: actions/checkout@v7
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v7
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version: "1.26"
           check-latest: true
           cache: false
+      # Go checks a module's version and a toolchain against its checksum database, so a moved tag cannot change them.
       - run: go install github.com/sigstore/cosign/v3/cmd/cosign@v3.1.6
         env:
           GOTOOLCHAIN: auto # cosign needs a newer Go than KICK.
-      - uses: actions/download-artifact@v8
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: dist
           path: dist

@@ -48,6 +48,26 @@ func TestEachPartOfCIHasAJob(t *testing.T) {
 	}
 }
 
+// Whoever can move a tag of an action could otherwise sign a release. Dependabot updates the commit and its comment together.
+func TestWorkflowsRunNothingThatAMovedTagCanChange(t *testing.T) {
+	outside := regexp.MustCompile(`(?m)(?:uses: +[^. ]|go (?:install|run) +\S+@).*$`)
+	pinned := regexp.MustCompile(`^uses: \S+@[0-9a-f]{40} # v\d+\.\d+\.\d+$|^go \w+ \S+@v\d+\.\d+\.\d+( |$)`)
+	for _, pattern := range []string{".github/workflows/*", ".github/actions/*/*"} {
+		found := 0
+		for _, file := range must(fs.Glob(os.DirFS(checkout), pattern)) {
+			for _, line := range outside.FindAllString(read(filepath.Join(checkout, file)), -1) {
+				found++
+				if !pinned.MatchString(line) {
+					t.Errorf("%s: %q: write an action as NAME@COMMIT # v1.2.3, and a Go module as PATH@v1.2.3", file, line)
+				}
+			}
+		}
+		if found == 0 {
+			t.Errorf("%s uses no action", pattern)
+		}
+	}
+}
+
 func TestCIGoesOnAfterAFailureAndEndsWithEachResult(t *testing.T) {
 	fake(t, "make", `[ "$1" != test-race ]`)
 	script := filepath.Join(checkout, ".ci", "run")

@@ -15,13 +15,13 @@ runs:
   using: composite
   steps:
     - id: go
-      uses: actions/setup-go@v7
+      uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
         go-version: "1.26"
         check-latest: true
         cache: false # Its one cache would hold only what the quickest job has built.
     # ~/.cache/kick has the tools and the control planes.
-    - uses: actions/cache@v5
+    - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: |
           ~/.cache/kick
