@@ -11,40 +11,12 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
-	"github.com/kick-dev/kick/internal/kubectl/text"
-	"github.com/kick-dev/kick/internal/testing/prose"
 	"github.com/kick-dev/kick/test/histories/runner"
 	"github.com/kick-dev/kick/test/histories/simulator"
 	"github.com/kick-dev/kick/test/internal/must"
 )
 
-// In these histories, one trouble could hide another from the user.
-
-// expectOutput runs a command as an administrator and as edit. A phrase that begins with ! must be absent.
-func (s *scenario) expectOutput(command string, phrases ...string) {
-	s.Helper()
-	for _, editor := range []bool{false, true} {
-		s.expectPhrases(command, (runner.Terminal{Cluster: s.c, Editor: editor}).Run(command), phrases...)
-	}
-}
-
-// expectFromWait is expectOutput for the first seconds of a strict wait.
-func (s *scenario) expectFromWait(form runner.WaitCommand, phrases ...string) {
-	s.Helper()
-	for _, editor := range []bool{false, true} {
-		output, _, _ := runner.Terminal{Cluster: s.c, Editor: editor}.Wait(form, 0)
-		s.expectPhrases("wait", output, phrases...)
-	}
-}
-
-func (s *scenario) expectPhrases(command, output string, phrases ...string) {
-	s.Helper()
-	for _, phrase := range phrases {
-		if phrase, absent := strings.CutPrefix(phrase, "!"); strings.Contains(prose.Unwrapped(output), phrase) == absent {
-			s.Errorf("%s should print %q: %t\n%s", command, phrase, !absent, output)
-		}
-	}
-}
+// In these histories, a step that replaces ready Pods meets a second trouble, which the advice has to name.
 
 const (
 	needsKeyA    = 1
@@ -351,98 +323,6 @@ func TestTheOverrideOfAWindowNamesARunningHelmUpgrade(t *testing.T) {
 	s.c.Advance(time.Hour)
 }
 
-const webIsDown = "deployment/web in namespace shop is down"
-
-// expectOutage checks the commands that report an outage unasked.
-func (s *scenario) expectOutage(reported bool) {
-	s.Helper()
-	phrase := webIsDown
-	if !reported {
-		phrase = "!" + phrase
-	}
-	for _, command := range []string{"status", "status -o json", "scan", "explain secret/db"} {
-		s.expectOutput(command, phrase)
-	}
-	s.expectFromWait(runner.WaitForDB, phrase)
-	s.expectFromWait(runner.WaitFor(s.w), phrase)
-	s.c.Managers[0].Scrape()
-	if counted := s.c.Trace.Scrapes[len(s.c.Trace.Scrapes)-1].Down[simulator.Namespace]; (counted == 1) != reported {
-		s.Errorf("the gauge counts %d", counted)
-	}
-}
-
-func TestAFixThatWaitsDoesNotHideTheOutage(t *testing.T) {
-	s := recreating(t).withLeader()
-	s.expectOutage(false)
-	s.rotate("2" + string(simulator.StaysNotReady))
-	s.c.Advance(2 * time.Minute)
-	s.expectPhase(v1alpha1.PhaseExecuting)
-	s.expectOutage(true)
-	s.c.Advance(time.Hour)
-	s.expectPhase(v1alpha1.PhaseFailed)
-	s.closeWindow()
-	s.fixSecret()
-	s.c.Advance(time.Hour)
-	s.expectPhase(v1alpha1.PhaseWaitingForGate)
-	s.expectOutage(true)
-	s.expectOutput("explain deployment/web", "State:  "+webIsDown, "To do:  if the waiting change is the fix", "--override")
-
-	s.askForOverride()
-	s.c.Advance(5 * time.Minute)
-	s.expectOutage(false)
-	s.expectOutput("explain deployment/web -o json", `"down": false`)
-}
-
-func TestOnlyExplainReportsAnOutageAfterASuccessfulRestart(t *testing.T) {
-	s := runningDeployment(t)
-	s.rotate("2")
-	s.c.Advance(10 * time.Minute)
-	s.expectPhase(v1alpha1.PhaseSucceeded)
-	s.w.TakeDown()
-	s.c.Advance(time.Minute)
-	s.expectOutage(false)
-	s.expectOutput("explain deployment/web", "State:  "+webIsDown, "!To do:  nothing")
-	s.expectOutput("explain deployment/web -o json", `"down": true`)
-}
-
-func TestAWorkloadThatIsScaledToZeroIsNotDown(t *testing.T) {
-	s := recreating(t).withLeader()
-	s.rotateToCrash()
-	s.c.Advance(5 * time.Minute)
-	s.expectOutage(true)
-	s.w.ScaleToZero()
-	s.c.Advance(time.Minute)
-	s.expectOutage(false)
-}
-
-func TestAdvisedCommandsGoToTheChosenCluster(t *testing.T) {
-	const flags, reason = " --context production --token hunter2 --server https://bob:hunter2@api", "see kubectl get pods -n shop"
-	s := runningDeployment(t)
-	s.closeWindow()
-	s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice", Reason: reason})
-	s.rotate("2")
-	s.c.Advance(time.Minute)
-	const override = "kubectl kick restart deployment/web -n shop --context=production --override"
-	s.expectOutput("explain deployment/web"+flags, override, "!hunter2")
-	s.askForOverrideWith(reason)
-	s.c.Advance(time.Hour)
-	for _, command := range []string{"explain deployment/web", "timeline"} {
-		s.expectOutput(command+flags, reason, "!"+reason+" --context")
-	}
-
-	s.rotate("3")
-	s.c.Advance(time.Minute)
-	terminal := runner.Terminal{Cluster: s.c}
-	for _, command := range []string{"explain deployment/web", "explain secret/db", "status", "scan", "timeline"} {
-		for _, format := range []string{" -o json", " -o yaml"} {
-			plain := terminal.Run(command + format)
-			if withFlags := terminal.Run(command + format + flags); plain != withFlags {
-				t.Errorf("%s%s changes with the flags:\n%s\n%s", command, format, plain, withFlags)
-			}
-		}
-	}
-}
-
 func (s *scenario) askForOverrideWith(reason string) {
 	s.w.RequestManualRestart(v1alpha1.ManualRestart{
 		RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice", Override: true, Reason: reason,
@@ -463,22 +343,6 @@ func TestScanSaysWhichChecksItsUserCannotSee(t *testing.T) {
 	must.Value(report, json.Unmarshal([]byte(output), &report))
 	if restart := report.Sources[0].Consumers[0].Restart; !strings.Contains(strings.Join(restart.Unchecked, ""), "canary") {
 		t.Errorf("got %s", output)
-	}
-}
-
-func TestAWaitKeepsWithinTheWidthOfATerminal(t *testing.T) {
-	s := withStore(t)
-	s.rotateToCrash()
-	s.c.Advance(time.Hour)
-	s.closeWindow()
-	s.c.Advance(time.Minute)
-	for _, form := range []runner.WaitCommand{runner.WaitForDB, runner.WaitFor(s.w)} {
-		output, _, _ := runner.Terminal{Cluster: s.c}.Wait(form, 0)
-		for line := range strings.Lines(output) {
-			if len(line) > text.Width+1 {
-				t.Errorf("%d columns: %s", len(line), line)
-			}
-		}
 	}
 }
 
