@@ -125,11 +125,13 @@ var _ = Describe("Requests that wait for their owner", func() {
 		}
 		Eventually(inPhase(forSync)).WithContext(ctx).WithTimeout(2 * pollTimeout).Should(Succeed())
 
+		// A discovery names no namespace, and a paused Deployment of an earlier spec causes one too.
+		isDiscovery := func(e testbed.AuditEvent) bool { return e.Resource == "" }
 		costs := testbed.AuditFilter{User: kickUser, Match: func(e testbed.AuditEvent) bool {
 			// Of earlier specs something may still be written: the counts of their policies, and how often an event repeated.
 			here := e.Namespace == "" || isAboutNamespace(e, namespace) || isAboutNamespace(e, plane)
 			periodic := e.Resource == "leases" || e.Resource == "validatingwebhookconfigurations"
-			return here && !periodic && e.Verb != "watch"
+			return here && !periodic && !isDiscovery(e) && e.Verb != "watch"
 		}}
 		settled(ctx, selectAllPolicy(namespace), waiting, 1)
 		Eventually(func(g Gomega) { // until the last events are written
@@ -138,6 +140,8 @@ var _ = Describe("Requests that wait for their owner", func() {
 		}).WithContext(ctx).WithTimeout(2 * pollTimeout).Should(Succeed())
 		Consistently(func() ([]testbed.AuditEvent, error) { return bed.Audit().Events(costs) }).
 			WithContext(ctx).WithTimeout(pollTimeout).WithPolling(10 * pollInterval).Should(BeEmpty())
+		Expect(bed.Audit().Count(testbed.AuditFilter{User: kickUser, From: costs.From, Match: isDiscovery})).
+			To(BeNumerically("<", waiting/4), "the requests do not each cause a discovery")
 
 		change(ctx, app, withField("Synced", "status", "sync", "status"))
 		Eventually(inPhase(v1alpha1.PhaseSucceeded)).WithContext(ctx).WithTimeout(2 * pollTimeout).Should(Succeed())
