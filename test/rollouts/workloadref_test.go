@@ -27,10 +27,12 @@ func (s *scenario) templateOnly() {
 	s.Expect(s.waitForPhase("deployment/base", v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly)).To(MatchRegexp(`(?i)rollout.web`))
 }
 
-// ownPodsStale waits until the request of the Deployment base names the fix for its own Pods.
+// ownPodsStale waits until the request of the Deployment base points to explain, which names the fix for its own Pods.
 func (s *scenario) ownPodsStale() {
 	s.t.Helper()
-	s.Expect(s.waitForPhase("deployment/base", v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonOwnPodsStale)).To(ContainSubstring("--replicas=0"))
+	s.Expect(s.waitForPhase("deployment/base", v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonOwnPodsStale)).
+		To(ContainSubstring("kubectl kick explain deployment/base -n " + s.namespace))
+	s.Expect(s.kick("explain", "deployment/base")).To(ContainSubstring("kubectl scale deployment/base -n " + s.namespace + " --replicas=0"))
 }
 
 func TestArgoRestartsByWorkloadRefAndWritesNoTemplate(t *testing.T) {
