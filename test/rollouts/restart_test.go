@@ -39,7 +39,7 @@ func TestArgoReplacesAPodFromTheSecondOfTheChange(t *testing.T) {
 	s.SetDefaultEventuallyPollingInterval(20 * time.Millisecond)
 	for range 20 {
 		first := s.serving(r, 1)[0]
-		time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
+		nextSecond()
 		s.Expect(k8s.Delete(t.Context(), &first, client.GracePeriodSeconds(0))).To(Succeed())
 		young := s.serving(r, 1)
 		changed := s.rewrite("db")
@@ -145,6 +145,7 @@ func TestArgoFailsWhileTheFirstNewPodCrashes(t *testing.T) {
 	s.Expect(s.evicted()).To(HaveLen(1))
 
 	s.patch(policy, `{"spec":{"restart":{"rolloutDeadline":"10m"}}}`)
+	nextSecond()
 	s.Expect(k8s.Delete(t.Context(), &crashing)).To(Succeed())
 	// The first restart goes on. All its Pods are now younger than the correction, so that needs no second one.
 	s.Eventually(func() (*v1alpha1.KickRequest, error) {

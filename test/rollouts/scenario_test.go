@@ -126,6 +126,9 @@ func (s *scenario) rewrite(name string) time.Time {
 	return source.ManagedFields[len(source.ManagedFields)-1].Time.Time
 }
 
+// nextSecond waits until a new second begins. KICK takes a Pod from the second of a change for stale.
+func nextSecond() { time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second))) }
+
 // request reads the request of a workload, such as rollout/web.
 func (s *scenario) request(workload string) (*v1alpha1.KickRequest, error) {
 	found := &v1alpha1.KickRequest{ObjectMeta: s.named(strings.ReplaceAll(workload, "/", "-"))}
