@@ -170,6 +170,25 @@ func TestAdviceToRestartNamesAPodThatAlreadyFails(t *testing.T) {
 	}
 }
 
+// The Pod is older than the manual restart, but that restart brings nothing that could fix it.
+func TestAWaitingManualRestartDoesNotHideAPodThatAlreadyFails(t *testing.T) {
+	for name, block := range blocksByPolicy {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 2).withLeader()
+			block(s)
+			s.rotateToCrash()
+			s.c.Advance(time.Minute)
+			s.replacePod(5 * time.Minute)
+			s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice"})
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain deployment/web", failsAlready)
+			if price := s.explainAs(runner.Role{}).OverridePrice.String(); !strings.Contains(price, failsAlready) {
+				t.Errorf("the price of an override is %q", price)
+			}
+		})
+	}
+}
+
 func TestAdviceToDeletePodsNamesAnotherWorkloadThatFailsWithTheChange(t *testing.T) {
 	const warning = "the new Pods of deployment/web fail with this change"
 	s := withStore(t)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -89,6 +90,11 @@ func (r ChangeResults) NotInPods() ChangeResults {
 // NotInTemplate keeps the changes that are newer than the current template. No rollout of that template is sure to deliver them.
 func (r ChangeResults) NotInTemplate() ChangeResults {
 	return r.filter(func(result *ChangeResult) bool { return !result.InTemplate })
+}
+
+// OfValues leaves out a manual restart, which gives a new Pod nothing that an older Pod lacks.
+func (r ChangeResults) OfValues() ChangeResults {
+	return r.filter(func(result *ChangeResult) bool { return result.Source.Kind != v1alpha1.Manual })
 }
 
 func (r ChangeResults) filter(keep func(*ChangeResult) bool) (kept ChangeResults) {

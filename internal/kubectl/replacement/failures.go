@@ -31,7 +31,7 @@ func Failures(in Input) (warnings advice.Steps) {
 
 // failingPod returns a Pod of the workload that fails with the current template and values, nil for none.
 func (in Input) failingPod(input gate.Input) *freshness.Pod {
-	return in.Facts.RolloutAt(input.Now).TroubledPodWith(in.Explanation.RequiredResults())
+	return in.Facts.RolloutAt(input.Now).TroubledPodWith(in.Explanation.RequiredResults().OfValues())
 }
 
 func ofFailingPod(pod *freshness.Pod) objection {
@@ -47,14 +47,14 @@ var podsFail = []string{
 // ofOtherWorkloads names the workloads that fail with a change, unless they block as canaries. That withholds no step, because they may
 // fail for a reason of their own, and no proceed would end the objection.
 func ofOtherWorkloads(in Input, input gate.Input) []objection {
-	lacking := in.Explanation.RequiredResults().Unproven().Changes()
+	lacking := in.Explanation.RequiredResults().OfValues().Unproven().Changes()
 	names := sets.New[string]()
 	for _, other := range in.Others {
 		if other.Status.Gate != nil || !slices.Contains(podsFail, other.Status.Ready().Reason) {
 			continue
 		}
 		for source, covered := range requeststatus.Coverage(other.Status.CurrentRollout).Changes {
-			if changedAt, lacks := lacking[source]; lacks && source.Kind != v1alpha1.Manual && !covered.Before(changedAt) {
+			if changedAt, lacks := lacking[source]; lacks && !covered.Before(changedAt) {
 				names.Insert(textutil.ObjectName(other.Spec.TargetRef.Kind, other.Spec.TargetRef.Name))
 			}
 		}
