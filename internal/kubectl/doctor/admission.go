@@ -7,11 +7,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -82,11 +85,18 @@ func checkWebhooks(ctx context.Context, c *checker) {
 var webhookTimeoutPattern = regexp.MustCompile(`(?i)failed calling webhook.*(deadline exceeded|timeout\b[^=]|timeout$|timed out|` +
 	`address is not allowed)|request did not complete within`)
 
+// noRoutePattern matches the API server's errors for a Service that leads to no Pod. Routes follow a moment after the Pods become ready,
+// and so after `helm install --wait` has returned.
+var noRoutePattern = regexp.MustCompile(`failed calling webhook.*(connection refused|no endpoints available)`)
+
+var whileRoutesFollow = wait.Backoff{Steps: 10, Duration: time.Second}
+
 // checkWebhookReachable creates an invalid policy in a dry run, which the webhook must refuse.
 func checkWebhookReachable(ctx context.Context, c *checker) {
 	probe := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, GenerateName: "kick-doctor-"}}
 	probe.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "no cron", Duration: "1h"}}
-	err := c.Client.Create(ctx, probe, client.DryRunAll)
+	routeMayFollow := func(err error) bool { return c.manager.Ready() && noRoutePattern.MatchString(err.Error()) }
+	err := retry.OnError(whileRoutesFollow, routeMayFollow, func() error { return c.Client.Create(ctx, probe, client.DryRunAll) })
 	switch {
 	case err == nil:
 		c.report(Problem, webhookFix,

@@ -56,6 +56,8 @@ type fakeCluster struct {
 	forbiddenKinds map[string]bool
 	// probeErr is the API server's response to the dry run of an invalid policy.
 	probeErr error
+	// earlierProbeErrs come before probeErr, one for each dry run.
+	earlierProbeErrs []error
 	// serviceAccountErr is the response to the dry runs as KICK's account, which the user may impersonate unless noImpersonation is set.
 	serviceAccountErr error
 	noImpersonation   bool
@@ -178,6 +180,11 @@ func (h *fakeCluster) create(_ context.Context, _ client.WithWatch, object clien
 		o.Status.Allowed = !h.noImpersonation
 		return nil
 	default:
+		if _, isPolicy := o.(*v1alpha1.KickPolicy); isPolicy && len(h.earlierProbeErrs) > 0 {
+			err := h.earlierProbeErrs[0]
+			h.earlierProbeErrs = h.earlierProbeErrs[1:]
+			return err
+		}
 		return h.probeErr
 	}
 }
