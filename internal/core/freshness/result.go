@@ -94,7 +94,7 @@ func (r ChangeResults) NotInTemplate() ChangeResults {
 
 // OfValues leaves out a manual restart, which gives a new Pod nothing that an older Pod lacks.
 func (r ChangeResults) OfValues() ChangeResults {
-	return r.filter(func(result *ChangeResult) bool { return result.Source.Kind != v1alpha1.Manual })
+	return r.filter(func(result *ChangeResult) bool { return result.Kind != v1alpha1.Manual })
 }
 
 func (r ChangeResults) filter(keep func(*ChangeResult) bool) (kept ChangeResults) {
