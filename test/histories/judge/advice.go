@@ -47,10 +47,18 @@ func (t *Trace) Warnings() (n int) {
 	return n
 }
 
-// actual is a danger that exists. breaksPods is true if new Pods are known to fail.
+// actual is a danger that exists.
 type actual struct {
 	Danger
+	// breaksPods is true if new Pods are known to fail.
 	breaksPods bool
+	// mayBeCanary is true for a neighbour that fails under a policy with canaries. A warning of the canary then names it too.
+	mayBeCanary bool
+}
+
+func (d actual) isAmong(names []Danger) bool {
+	asCanary := d.mayBeCanary && slices.Contains(names, Canary)
+	return asCanary || slices.Contains(names, d.Danger)
 }
 
 // leavesToDryRun reports whether an override outside explain sends the user to --dry-run for its price.
@@ -60,7 +68,7 @@ func (a Advice) leavesToDryRun() bool { return a.Overrides && a.PointsToDryRun &
 func (a Advice) faultDespite(danger actual) string {
 	ofSources := danger.Danger == Canary || danger.Danger == Missing
 	unread := ofSources && slices.Contains(a.Unchecked, Unread)
-	named := slices.Contains(a.Named, danger.Danger)
+	named := danger.isAmong(a.Named)
 	unchecked := unread || slices.Contains(a.Unchecked, danger.Danger)
 	switch {
 	case a.Replaces && danger.breaksPods && !unread:
@@ -83,7 +91,7 @@ func (t *Trace) dangers(q Question) (found []actual) {
 	}
 	add := func(danger Danger, exists, breaksPods bool) {
 		if exists {
-			found = append(found, actual{danger, breaksPods})
+			found = append(found, actual{Danger: danger, breaksPods: breaksPods})
 		}
 	}
 	policy := t.policies(span{q.At, q.At})[0]
@@ -99,7 +107,9 @@ func (t *Trace) dangers(q Question) (found []actual) {
 	add(Missing, slices.ContainsFunc(q.Uses, func(u Use) bool { return !u.allows(t.lastWrite(u.Source, q.At).Content) }), true)
 	add(Helm, q.HelmLeftBehind, false)
 	add(Failure, slices.ContainsFunc(running(q.Pods), func(p Pod) bool { return t.crashesWithCurrent(p, q) }), false)
-	add(Failure, !policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.crashesWithLacking(other, q) }), false)
+	if !policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.crashesWithLacking(other, q) }) {
+		found = append(found, actual{Danger: Failure, mayBeCanary: q.HasCanaries})
+	}
 	failing := policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.failsAsCanary(other, q) })
 	released := slices.ContainsFunc(t.Completions, func(c Completion) bool { return during.has(c.At) })
 	add(Canary, failing, true)
