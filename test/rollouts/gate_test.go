@@ -41,7 +41,7 @@ func TestArgoBlocksUnderTwoPDBsSoThatAnAbortStillWorks(t *testing.T) {
 	second := s.budget("budget-two", 1)
 	s.create(s.budget("budget-one", 1), second)
 	paused := s.pausedRelease(r, "db")
-	s.rewrite("db")
+	s.rewriteAfterRelease("db")
 	s.Expect(s.waitForPhase(web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked)).To(
 		And(ContainSubstring("budget-one"), ContainSubstring("budget-two")))
 	s.untouched(r, paused)

@@ -40,7 +40,7 @@ func TestArgoRestartCommandIsRefusedAndTheControllerIsNot(t *testing.T) {
 	s.Expect(bed.Audit().Count(testbed.AuditFilter{
 		User: testbed.UserArgoRollouts, Namespace: s.namespace, Resource: "rollouts", Subresource: testbed.NoSubresource, From: guarded,
 	})).NotTo(BeZero(), "the controller has written the Rollout under the guard")
-	s.rewrite("db")
+	s.rewriteAfterRelease("db")
 	s.restartsOnce(r, old)
 }
 

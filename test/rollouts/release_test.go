@@ -191,7 +191,7 @@ func TestArgoReleaseThatFailedStallsTheRequest(t *testing.T) {
 		r, _ := s.rejected()
 		old := s.serving(r, 4)
 		time.Sleep(releaseQuiet) // The change must be too late for the release.
-		s.rewrite("db")
+		s.rewriteAfterRelease("db")
 		s.restartsOnce(r, old)
 	})
 	t.Run("until a manual restart", func(t *testing.T) {

@@ -126,6 +126,14 @@ func (s *scenario) rewrite(name string) time.Time {
 	return source.ManagedFields[len(source.ManagedFields)-1].Time.Time
 }
 
+// rewriteAfterRelease changes a Secret too late for the last release. Without a quiet period, a release includes the changes of the second
+// in which it began, and of the next one.
+func (s *scenario) rewriteAfterRelease(name string) {
+	s.t.Helper()
+	time.Sleep(2 * time.Second)
+	s.rewrite(name)
+}
+
 // nextSecond waits until a new second begins. KICK takes a Pod from the second of a change for stale.
 func nextSecond() { time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second))) }
 
