@@ -50,13 +50,13 @@ func readsKey(key string) podOption {
 }
 
 // newPipelineFixture has the password in two keys. The second namespace reads only the key that the pipeline does not name.
-func newPipelineFixture(ctx SpecContext) *pipelineFixture {
+func newPipelineFixture(ctx SpecContext, traits ...podOption) *pipelineFixture {
 	GinkgoHelper()
 	c := &pipelineFixture{folder: GinkgoT().TempDir()}
 	for _, key := range []string{"password", "uri"} {
 		s := newScenario(ctx)
 		source := secret("")
-		web := s.deployment(readsKey(key))
+		web := s.deployment(append([]podOption{readsKey(key)}, traits...)...)
 		source.Data = map[string][]byte{"password": []byte(oldPassword), "uri": []byte(oldPassword), "user": []byte("shop")}
 		s.deploy(source, web)
 		c.scenarios = append(c.scenarios, s)
@@ -84,11 +84,16 @@ func (f *pipelineFixture) script(name, text string) {
 	Expect(os.WriteFile(filepath.Join(f.folder, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700)).To(Succeed())
 }
 
-// start runs commands of the manual in a shell, with the fixture's namespaces in place of the manual's. They store the given password.
+// start runs commands that store the given password in the Secret db.
 func (f *pipelineFixture) start(commands, password string) <-chan error {
 	for _, s := range f.scenarios {
 		s.verifier.expect(password)
 	}
+	return f.run(commands, password)
+}
+
+// run runs commands of the manual in a shell, with the fixture's namespaces in place of the manual's.
+func (f *pipelineFixture) run(commands, password string) <-chan error {
 	commands = strings.ReplaceAll(commands, "shop,billing", f.scenarios[0].namespace+","+f.scenarios[1].namespace)
 	script := fmt.Sprintf("cd %q; export PATH=$PWD:$PATH password=%q; exec >>output 2>&1\n", f.folder, password) +
 		`printf %s "$password" >new.txt` + "\n" + commands
@@ -216,21 +221,28 @@ var _ = Describe("The pipeline of the manual", func() {
 		Expect(c.revocation()).NotTo(BeAnExistingFile())
 	})
 
-	It("revokes the password of a Secret with a generated name when that Secret is pruned", func(ctx SpecContext) {
-		const generated = "db-7h2k9fm4bt"
-		c := newPipelineFixture(ctx)
+	It("revokes the password of a Secret with a generated name when that Secret is pruned, and its Pods have ended", func(ctx SpecContext) {
+		const generated, anHour = "db-7h2k9fm4bt", 60 * 60
+		c := newPipelineFixture(ctx, preStopHook, gracePeriod(anHour))
 		c.script("store-new-password.sh", `set -e
 for namespace in `+c.scenarios[0].namespace+` `+c.scenarios[1].namespace+`; do
   kubectl create secret generic `+generated+` -n "$namespace" --from-file password=new.txt --from-file uri=new.txt
   kubectl patch deployment web -n "$namespace" -p '{"spec":{"template":{"spec":{"containers":[{"name":"app","env":[
     {"name":"`+truth.ValueVariable+`","valueFrom":{"secretKeyRef":{"name":"`+generated+`"}}}]}]}}}}'
 done`)
-		rotation := c.start(strings.ReplaceAll(pipeline(), "secret/db", "secret/"+generated), newPassword)
+		// The old Pods read db, which does not change. So they are up to date for the request, and only the pipeline waits for them.
+		rotation := c.run(strings.ReplaceAll(pipeline(), "secret/db", "secret/"+generated), newPassword)
 		c.prints("secret/db in namespace " + c.scenarios[0].namespace + " has the old value")
 		for i, s := range c.scenarios {
-			s.awaitReads(c.webs[i], oldPassword, newPassword)
-			Expect(c.revocation()).NotTo(BeAnExistingFile())
+			s.eventually(func(g Gomega) {
+				g.Expect(s.pods(g, c.webs[i])).To(ContainElement(HaveField("DeletionTimestamp", Not(BeNil()))))
+			})
 			s.remove(secret(""))
+		}
+		Consistently(c.revocation).WithTimeout(longHook / 3).ShouldNot(BeAnExistingFile())
+		Expect(c.inUse()).To(ConsistOf(oldPassword, newPassword, oldPassword, newPassword))
+		for _, s := range c.scenarios {
+			s.send(truth.EndHook)
 		}
 		c.expectRevocation(rotation)
 	})
