@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -30,6 +31,8 @@ func (r *Readiness) turnover() turnover {
 		return turnover{}
 	case r.restart.Succeeded:
 		return turnover{applies: true}
+	case slices.ContainsFunc(r.replicas, func(pod replica) bool { return pod.HidesCrashes }): // A crash looks like an eviction.
+		return turnover{}
 	case !r.replacedAllAWhileAgo():
 		return turnover{}
 	}

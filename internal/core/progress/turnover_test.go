@@ -26,6 +26,7 @@ func TestARestartDoesNotWaitForPodsThatKeepComingAfterIt(t *testing.T) {
 		"the last replacement is recent": {func(r *Rollout) { r.Now = ago(time.Second) }, false},
 		"it crashes":                     {func(r *Rollout) { r.Pods[2].Failing = true }, false},
 		"another is between two crashes": {func(r *Rollout) { r.Pods[0].Health = freshness.Health{Restarted: true, StableSince: noon} }, false},
+		"a crash would end its Pod":      {func(r *Rollout) { r.Pods[2].HidesCrashes = true }, false},
 		"an old Pod runs":                {func(r *Rollout) { r.Pods = append(r.Pods, freshness.Pod{Name: "web-old"}) }, false},
 		"the template has changed":       {func(r *Rollout) { r.Revision.Name = "web-3" }, false},
 		"a StatefulSet":                  {func(r *Rollout) { r.Pods[2].StableIdentity = "web-c" }, false},
