@@ -69,6 +69,9 @@ func (c *Controller) deleteIfNoWorkloads(ctx context.Context, namespace string, 
 	if err != nil || len(workloads) > 0 {
 		return err
 	}
+	if err = c.Ledger.LoadUnknownTrials(ctx, namespace); err != nil {
+		return err
+	}
 	for _, key := range forbidden {
 		// KICK cannot see the followers' copies, so a shared failure stays until KICK follows Secrets again.
 		if !c.Ledger.Trials(namespace).Of(key.Source).Troubled().AnyShared() {

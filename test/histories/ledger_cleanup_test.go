@@ -151,6 +151,17 @@ func TestANewLeaderDeletesWhatOlderReleasesHaveLeft(t *testing.T) {
 	s.c.ExpectLedgers("team1", "team2")
 }
 
+func TestTheTrialsOfASecondLeaderGoWithTheirNamespace(t *testing.T) {
+	s, _ := withCopies(t, 1, simulator.DefaultQuiet)
+	trial := v1alpha1.Trial{Kind: v1alpha1.Deployment, Name: "web", Change: v1alpha1.SourceChange{Kind: v1alpha1.Secret, Name: "db"}}
+	metadata := metav1.ObjectMeta{Namespace: simulator.KickNamespace, Name: "team1.canaries"}
+	s.c.Put(&v1alpha1.KickLedger{ObjectMeta: metadata, SourceNamespace: "team1", Trials: []v1alpha1.Trial{trial}})
+	s.c.Advance(time.Minute)
+	s.c.DeleteNamespace("team1")
+	s.c.Advance(time.Minute)
+	s.c.ExpectLedgers("team2")
+}
+
 func TestTheRecordsOfSecretsThatKICKNoLongerFollowsGoWithTheirNamespace(t *testing.T) {
 	s, _ := withCopies(t, 1, simulator.DefaultQuiet)
 	s.c.FollowSecrets(false)

@@ -63,6 +63,23 @@ func (s *Store) setTrials(namespace string, stored storedTrials) {
 	}
 }
 
+// LoadUnknownTrials takes over the trials that a second leader has stored for a namespace. It reads nothing if it knows their ledger.
+func (s *Store) LoadUnknownTrials(ctx context.Context, namespace string) error {
+	defer s.trialLocks.Lock(namespace)()
+	if s.storedTrials(namespace).version != "" {
+		return nil
+	}
+	key := client.ObjectKey{Namespace: s.namespace, Name: namespace + trialsSuffix}
+	current := &v1alpha1.KickLedger{}
+	switch err := s.reader.Get(ctx, key, current); {
+	case err == nil:
+		s.setTrials(namespace, storedTrials{trials: current.Trials, version: current.ResourceVersion})
+	case !apierrors.IsNotFound(err):
+		return fmt.Errorf("read the ledger %s: %w", key.Name, err)
+	}
+	return nil
+}
+
 // UpdateTrialsInMemory changes the trials of a namespace. The next UpdateTrials makes them durable.
 func (s *Store) UpdateTrialsInMemory(namespace string, edit func(canary.Trials) canary.Trials) {
 	defer s.trialLocks.Lock(namespace)()

@@ -88,13 +88,14 @@ func (c *Cluster) Records() facts.Records {
 
 // ExpectLedgers ends the test unless the ledgers are of exactly these namespaces.
 func (c *Cluster) ExpectLedgers(namespaces ...string) {
-	var found []string
+	var found, names []string
 	for _, object := range c.Objects.All("KickLedger") {
+		names = append(names, object.GetName())
 		found = append(found, object.(*v1alpha1.KickLedger).SourceNamespace)
 	}
 	slices.Sort(found)
 	if found = slices.Compact(found); !slices.Equal(found, namespaces) {
-		c.Fatalf("the ledgers are of %v, want %v", found, namespaces)
+		c.Fatalf("the ledgers are %v, want those of %v", names, namespaces)
 	}
 }
 
