@@ -69,7 +69,7 @@ func (c *Controller) deleteIfNoWorkloads(ctx context.Context, namespace string, 
 	if err != nil || len(workloads) > 0 {
 		return err
 	}
-	if err = c.Ledger.LoadUnknownTrials(ctx, namespace); err != nil {
+	if err := c.Ledger.LoadUnknownTrials(ctx, namespace); err != nil {
 		return err
 	}
 	for _, key := range forbidden {
