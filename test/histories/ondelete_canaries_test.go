@@ -83,3 +83,32 @@ func TestACanaryWithOnDeleteWhoseFirstNewPodIsBrokenBlocksTheOthersLoudly(t *tes
 		})
 	}
 }
+
+func TestABrokenWorkloadWithOnDeleteDoesNotWaitForACanaryThatItsBudgetBlocks(t *testing.T) {
+	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.StatefulSet, v1alpha1.DaemonSet} {
+		t.Run(string(kind), func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 1)
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Recreate = true })
+			store := s.c.Create(kind, "store", simulator.WorkloadSpec{Replicas: 2, OnDelete: true}, simulator.FastTiming)
+			s.c.HasPDB = true
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+				p.Restart.Canary = 1
+				p.Restart.Downtime = v1alpha1.DowntimeAccept
+				p.Suspend = true
+			})
+			s.withLeader().rotate("2" + string(simulator.StaysNotReady))
+			s.c.Advance(time.Minute)
+			store.DeletePod(store.Live()[0])
+			store.Resync()
+			s.c.Advance(time.Hour)
+			s.rotate("3")
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
+			s.c.Advance(time.Hour)
+			s.expectRestarts(1)
+			store.FollowAdvice()
+			s.c.Advance(time.Hour)
+			s.expectPhase(v1alpha1.PhaseSucceeded)
+			s.expectFresh()
+		})
+	}
+}

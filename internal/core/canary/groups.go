@@ -207,10 +207,11 @@ func (p *Peers) peersOf(candidates []candidate, source sourceref.Source, input I
 	if !slices.ContainsFunc(peers, isSelfOnDelete) || len(Choose(peers, 1)) > 0 {
 		return peers
 	}
-	// No workload can try the change soon. KICK must not ask users to delete the Pods of all of them, so a blocked one is the canary.
+	// No workload can try the change soon. KICK must not ask users to delete the Pods of all of them, so a blocked one is the canary. It
+	// must not wait for a budget, which may lack a Pod that only the restart of a follower can fix.
 	for i, peer := range peers {
 		peers[i].LastResort = slices.ContainsFunc(candidates, func(c candidate) bool {
-			return c.ID == peer.ID && c.needsRestart(freshness.Changes{source: c.changedAt})
+			return c.ID == peer.ID && c.needsRestart(freshness.Changes{source: c.changedAt}) && !c.waitsForBudget()
 		})
 	}
 	return peers
