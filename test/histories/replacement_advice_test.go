@@ -170,6 +170,26 @@ func TestAdviceToRestartNamesAPodThatAlreadyFails(t *testing.T) {
 	}
 }
 
+// KICK does not know the current revision until the controller has seen the pause. A new image may be the fix, so the step stays.
+func TestAdviceToResumeNamesAPodThatFailsWhileTheRevisionIsUnknown(t *testing.T) {
+	for name, image := range map[string]int{"with the same image": 0, "with a new image": 1} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 2).withLeader()
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { // The new Pod must not be from the second of the change.
+				p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: simulator.DefaultQuiet}
+				p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
+			})
+			s.rotateToCrash()
+			s.c.Advance(5 * time.Minute)
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) {
+				spec.Paused = true
+				spec.ID.Image = image
+			})
+			s.expectOutput("explain deployment/web", "fails with the current values", "only if you accept that", "kubectl rollout resume")
+		})
+	}
+}
+
 // The Pod is older than the manual restart, but that restart brings nothing that could fix it.
 func TestAWaitingManualRestartDoesNotHideAPodThatAlreadyFails(t *testing.T) {
 	for name, block := range blocksByPolicy {

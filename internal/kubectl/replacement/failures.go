@@ -21,7 +21,7 @@ func Failures(in Input) (warnings advice.Steps) {
 	input := in.Explanation.ReplacementInput()
 	var found []objection
 	if pod := in.failingPod(input); pod != nil {
-		found = append(found, ofFailingPod(pod))
+		found = append(found, in.ofFailingPod(pod))
 	}
 	for _, failure := range append(found, ofOtherWorkloads(in, input)...) {
 		warnings = append(warnings, failure.warning())
@@ -34,8 +34,12 @@ func (in Input) failingPod(input gate.Input) *freshness.Pod {
 	return in.Facts.RolloutAt(input.Now).TroubledPodWith(in.Explanation.RequiredResults().OfValues())
 }
 
-func ofFailingPod(pod *freshness.Pod) objection {
-	text := "Pod " + pod.Name + " fails with the current template and values, so a further Pod may too"
+func (in Input) ofFailingPod(pod *freshness.Pod) objection {
+	with := "template and values"
+	if in.Facts.Revision == nil {
+		with = "values"
+	}
+	text := "Pod " + pod.Name + " fails with the current " + with + ", so a further Pod may too"
 	return objection{reason: v1alpha1.ReasonPodsCrashing, text: text}
 }
 

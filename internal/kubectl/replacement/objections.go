@@ -123,9 +123,11 @@ func ofOwnPods(in Input, input gate.Input, method Method) []objection {
 	case in.PodsForbidden, excused && failing == nil:
 		return nil
 	case excused: // The Pod was down before the restart, and may never recover. So the user decides.
-		return []objection{ofFailingPod(failing)}
-	case failing != nil:
-		found := ofFailingPod(failing)
+		return []objection{in.ofFailingPod(failing)}
+	case failing != nil && in.Facts.Revision == nil && method != DeletePods: // A new template may be the fix.
+		return []objection{in.ofFailingPod(failing)}
+	case failing != nil && in.Facts.Revision != nil:
+		found := in.ofFailingPod(failing)
 		describe := advice.Describe.On(advice.In(input.Namespace, "pod/"+failing.Name), "to find out why")
 		found.wayOut = slices.Concat(describe, advice.Say(fixValue))
 		return []objection{found}
