@@ -77,3 +77,20 @@ func TestTheDeadlineCountsFromTheEndOfARolloutThatLosesItsPod(t *testing.T) {
 	s.c.Advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
+
+// The judge has to know too that the rollout is over: the Pods that scaling has removed do not come back.
+func TestARestartEndsAfterScalingDownBesideAPodThatWasDown(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.w.Parallel = true
+	s.w.MakeFaulty(0)
+	s.withLeader().c.Advance(5 * time.Minute)
+	s.rotate("2")
+	s.c.Advance(time.Second)
+	s.expectRestarts(1)
+	s.w.ScaleTo(2)
+	s.c.Advance(5 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	if at := s.c.Trace.StateOf(s.w).RolledOutAt; at.Before(s.c.Trace.Patches[0].At) {
+		t.Errorf("for the judge, the last rollout ended at %s", at)
+	}
+}

@@ -60,8 +60,8 @@ type Workload struct {
 	// completed is true if the current template was rolled out once, at CompletedAt.
 	completed   bool
 	CompletedAt time.Time
-	// readyBefore is how many Pods were ready when the template changed. At replacedAt, a rollout last had as many again and no old Pod.
-	readyBefore int32
+	// readyBefore holds the Pods that were ready when the template changed. At replacedAt, a rollout last had as many again and no old Pod.
+	readyBefore []*Pod
 	replacedAt  time.Time
 	// OnRestart is called when KICK restarts the workload, unless it is nil.
 	OnRestart func()
@@ -203,7 +203,7 @@ func (w *Workload) writeSpec(change func(*WorkloadSpec)) {
 	}
 	if before.ID != w.Spec.ID {
 		w.completed = false
-		w.readyBefore = int32(CountReady(w.Live()))
+		w.readyBefore = slices.DeleteFunc(w.Live(), func(p *Pod) bool { return !p.Ready })
 	}
 	w.Store()
 	w.Resync()

@@ -62,9 +62,14 @@ func (w *Workload) writeStatus(current *revision) {
 }
 
 // replacedAllItCan reports whether no old Pod is left on a reachable node, and as many Pods are ready as before, apart from those that
-// have lost their node or have come with a new one.
+// have lost their node, have come with a new one, or have been scaled away.
 func (w *Workload) replacedAllItCan(current *revision) bool {
-	expected := min(w.readyBefore, w.Spec.Replicas)
+	var expected int32
+	for _, p := range w.readyBefore {
+		if scaledAway := p.identity() != "" && p.Ordinal >= int(w.Spec.Replicas); !scaledAway {
+			expected++
+		}
+	}
 	possible := w.Spec.Replicas
 	for _, p := range w.Pods {
 		isReplica := !p.Deleted || p.identity() != ""
