@@ -2,6 +2,7 @@ package histories
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,7 +78,12 @@ func TestAPodThatKeepsCrashingBesideReadyPodsRaisesTheAlarm(t *testing.T) {
 }
 
 func TestARestartSucceedsAlthoughSomePodIsAlwaysStarting(t *testing.T) {
-	s := newScenario(t, v1alpha1.DaemonSet, 1)
+	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.DaemonSet} {
+		t.Run(string(kind), func(t *testing.T) { newScenario(t, kind, 1).expectSuccessWhilePodsAreLost() })
+	}
+}
+
+func (s *scenario) expectSuccessWhilePodsAreLost() {
 	s.runSixPods(20 * time.Second)
 	s.rotate("2")
 	s.c.Advance(time.Second)
@@ -97,7 +103,7 @@ func TestARestartSucceedsAlthoughSomePodIsAlwaysStarting(t *testing.T) {
 	var out strings.Builder
 	keys := []workloads.Key{runner.QueueKey(s.w.Key)}
 	if err := wait.ForWorkloads(ctx, s.c.PluginSession(&out), keys, connection.SingleNamespace(simulator.Namespace), options); err != nil {
-		t.Errorf("%s%v", &out, err)
+		s.Errorf("%s%v", &out, err)
 	}
 }
 
@@ -121,4 +127,25 @@ func TestPodsThatFailNeverSucceedBecauseTheyKeepBeingReplaced(t *testing.T) {
 			s.expectPhase(v1alpha1.PhaseFailed)
 		})
 	}
+}
+
+// No Pod was starting between the two evictions, so only the broken Pod has kept the rollout from completing.
+func TestDeletingABrokenPodAfterAnEvictionIsNoSuccess(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.runSixPods(20 * time.Second)
+		if s.w.Key.Kind != v1alpha1.StatefulSet {
+			s.w.Fragile = 5
+		}
+		s.rotate("2" + string(simulator.InOnePod+simulator.StaysNotReady))
+		s.c.Advance(5 * time.Minute)
+		for _, ready := range []bool{true, false} {
+			pods := s.w.Live()
+			s.w.DeletePod(pods[slices.IndexFunc(pods, func(p *simulator.Pod) bool { return p.Ready == ready && !p.Outdated() })])
+			s.w.Resync()
+			s.c.Advance(45 * time.Second)
+		}
+		s.expectPhase(v1alpha1.PhaseExecuting)
+		s.c.Advance(time.Hour)
+		s.expectPhase(v1alpha1.PhaseFailed)
+	})
 }

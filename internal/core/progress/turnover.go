@@ -33,7 +33,7 @@ func (r *Readiness) turnover() turnover {
 		return turnover{applies: true}
 	case slices.ContainsFunc(r.replicas, func(pod replica) bool { return pod.HidesCrashes }): // A crash looks like an eviction.
 		return turnover{}
-	case !r.replacedAllAWhileAgo():
+	case !r.replacedAllAWhileAgo(), !r.startsOverlap():
 		return turnover{}
 	}
 	var newestReady time.Time
@@ -43,6 +43,20 @@ func (r *Readiness) turnover() turnover {
 		}
 	}
 	return turnover{applies: newestReady.After(r.restart.Progress.MadeAt.Time), provenAt: newestReady}
+}
+
+// startsOverlap reports whether a Pod is starting that was created before the last Pod became available. After a gap between two starts,
+// the rollout would have been complete, unless a Pod was down that somebody has deleted since.
+func (r *Readiness) startsOverlap() bool {
+	var lastReady time.Time
+	for _, pod := range r.replicas {
+		lastReady = timeutil.Latest(lastReady, pod.StableSince)
+	}
+	lastAvailable := lastReady.Add(time.Duration(r.rollout.State.MinReadySeconds) * time.Second)
+	return slices.ContainsFunc(r.replicas, func(pod replica) bool {
+		starting := pod.NotReady && pod.Name != "" && !pod.lostNode
+		return starting && !pod.CreatedAt.After(lastAvailable)
+	})
 }
 
 // replacedAllAWhileAgo reports whether the last step on record has replaced the last Pod of the current revision, and is not recent.

@@ -23,6 +23,11 @@ func TestARestartDoesNotWaitForPodsThatKeepComingAfterIt(t *testing.T) {
 			r.Nodes.ByName = map[string]rollout.Node{"node": {CreatedAt: noon}}
 		}, true},
 		"a later Pod has overtaken it":   {func(r *Rollout) { r.Pods[2].CreatedAt = ago(40 * time.Second) }, false},
+		"no Pod was starting in between": {func(r *Rollout) { r.Pods[1].StableSince = ago(time.Second) }, false},
+		"the gap is within minReadySeconds": {func(r *Rollout) {
+			r.Pods[1].StableSince = ago(time.Second)
+			r.State.MinReadySeconds = 1
+		}, true},
 		"the last replacement is recent": {func(r *Rollout) { r.Now = ago(time.Second) }, false},
 		"it crashes":                     {func(r *Rollout) { r.Pods[2].Failing = true }, false},
 		"another is between two crashes": {func(r *Rollout) { r.Pods[0].Health = freshness.Health{Restarted: true, StableSince: noon} }, false},
@@ -35,6 +40,7 @@ func TestARestartDoesNotWaitForPodsThatKeepComingAfterIt(t *testing.T) {
 		r := newRollout(freshness.Pod{Name: "web-a", Origin: origin}, freshness.Pod{Name: "web-b", Origin: origin, CreatedAt: ago(30 * time.Second)},
 			notReadyPod("web-c", "web-2", freshness.Health{}))
 		r.State = rollout.State{Replicas: 3, Missing: 1, OnlyMissingPods: true}
+		r.Pods[1].StableSince = noon
 		r.Pods[2].CreatedAt = noon
 		tc.edit(r)
 		record := newRecord("web-2", rollout.Progress{Updated: 3, Available: 2}, ago(time.Minute))
