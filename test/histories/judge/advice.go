@@ -52,7 +52,7 @@ type actual struct {
 	Danger
 	// breaksPods is true if new Pods are known to fail.
 	breaksPods bool
-	// mayBeCanary is true for a neighbour that fails under a policy with canaries. A warning of the canary then names it too.
+	// mayBeCanary is true for a failing neighbour that KICK has restarted under a policy with canaries. A warning of the canary names it.
 	mayBeCanary bool
 }
 
@@ -107,8 +107,10 @@ func (t *Trace) dangers(q Question) (found []actual) {
 	add(Missing, slices.ContainsFunc(q.Uses, func(u Use) bool { return !u.allows(t.lastWrite(u.Source, q.At).Content) }), true)
 	add(Helm, q.HelmLeftBehind, false)
 	add(Failure, slices.ContainsFunc(running(q.Pods), func(p Pod) bool { return t.crashesWithCurrent(p, q) }), false)
-	if !policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.crashesWithLacking(other, q) }) {
-		found = append(found, actual{Danger: Failure, mayBeCanary: q.HasCanaries})
+	crashing := slices.DeleteFunc(slices.Clone(q.Others), func(other Subject) bool { return !t.crashesWithLacking(other, q) })
+	if !policy.Canary && len(crashing) > 0 {
+		restarted := slices.ContainsFunc(crashing, func(other Subject) bool { return !t.lastPatch(other.Name, q.At).At.IsZero() })
+		found = append(found, actual{Danger: Failure, mayBeCanary: q.HasCanaries && restarted})
 	}
 	failing := policy.Canary && slices.ContainsFunc(q.Others, func(other Subject) bool { return t.failsAsCanary(other, q) })
 	released := slices.ContainsFunc(t.Completions, func(c Completion) bool { return during.has(c.At) })

@@ -1,6 +1,9 @@
 package judge
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestSafeAdviceNamesANeighbourThatCrashes(t *testing.T) {
 	neighbour := onTimeReader(20, "db", "2")
@@ -29,6 +32,10 @@ func TestSafeAdviceNamesANeighbourThatCrashes(t *testing.T) {
 				Advice:  []Advice{{Command: Explain, Overrides: true, Named: tc.named}},
 			}},
 		}
+		if broken := trace.safeAdvice(); len(broken) == 0 && slices.Contains(tc.named, Canary) {
+			t.Errorf("%s: the judge takes a neighbour for the canary that KICK has never restarted", name)
+		}
+		trace.Patches = []Patch{{At: onTimeMinute(19), Workload: neighbour}}
 		if broken := trace.safeAdvice(); (len(broken) > 0) != tc.objects {
 			t.Errorf("%s: the judge says %q, want an objection: %t", name, broken, tc.objects)
 		}
