@@ -1,0 +1,140 @@
+package histories
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/runner"
+	"github.com/kick-dev/kick/test/histories/simulator"
+)
+
+// In these histories, advice to replace ready Pods has to name a Pod that already fails, in the same workload or in another.
+
+func TestAPodThatWasDownBeforeTheRestartStillCausesAWarning(t *testing.T) {
+	s := withStore(t)
+	s.deployImage(true)
+	s.replacePod(time.Hour)
+	s.rotate("2")
+	s.c.Advance(time.Hour)
+	for _, pod := range s.w.Live() {
+		if !pod.Ready {
+			s.w.DeletePod(pod)
+		}
+	}
+	s.w.Resync()
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain statefulset/store", failsAlready, "only if you accept that: "+deleteStore)
+	s.expectOutput("scan -o json", failsAlready)
+}
+
+var blocksByPolicy = map[string]func(*scenario){
+	"a window":     (*scenario).closeWindow,
+	"a suspension": func(s *scenario) { s.suspend(true) },
+	"a dry run":    editingPolicy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }),
+}
+
+func TestAdviceToRestartNamesAPodThatAlreadyFails(t *testing.T) {
+	for name, block := range blocksByPolicy {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 2).withLeader()
+			block(s)
+			s.rotateToCrash()
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain deployment/web", "!"+failsAlready)
+			s.replacePod(5 * time.Minute)
+			_, after, _ := strings.Cut(s.advice(), failsAlready)
+			if !strings.Contains(after, "--override") && !strings.Contains(after, "spec.dryRun") {
+				t.Errorf("no warning comes before the restart: %s", s.advice())
+			}
+			if price := s.explainAs(runner.Role{}).OverridePrice.String(); !strings.Contains(price, failsAlready) {
+				t.Errorf("the price of an override is %q", price)
+			}
+		})
+	}
+}
+
+// KICK does not know the current revision until the controller has seen the pause. A new image may be the fix, so the step stays.
+func TestAdviceToResumeNamesAPodThatFailsWhileTheRevisionIsUnknown(t *testing.T) {
+	for name, image := range map[string]int{"with the same image": 0, "with a new image": 1} {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 2).withLeader()
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { // The new Pod must not be from the second of the change.
+				p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: simulator.DefaultQuiet}
+				p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}
+			})
+			s.rotateToCrash()
+			s.c.Advance(5 * time.Minute)
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) {
+				spec.Paused = true
+				spec.ID.Image = image
+			})
+			s.expectOutput("explain deployment/web", "fails with the current values", "only if you accept that", "kubectl rollout resume")
+		})
+	}
+}
+
+// The Pod is older than the manual restart, but that restart brings nothing that could fix it.
+func TestAWaitingManualRestartDoesNotHideAPodThatAlreadyFails(t *testing.T) {
+	for name, block := range blocksByPolicy {
+		t.Run(name, func(t *testing.T) {
+			s := newScenario(t, v1alpha1.Deployment, 2).withLeader()
+			block(s)
+			s.rotateToCrash()
+			s.c.Advance(time.Minute)
+			s.replacePod(5 * time.Minute)
+			s.w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(s.c.Now), RequestedBy: "alice"})
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain deployment/web", failsAlready)
+			if price := s.explainAs(runner.Role{}).OverridePrice.String(); !strings.Contains(price, failsAlready) {
+				t.Errorf("the price of an override is %q", price)
+			}
+		})
+	}
+}
+
+func TestAdviceToDeletePodsNamesAnotherWorkloadThatFailsWithTheChange(t *testing.T) {
+	const warning = "the new Pods of deployment/web fail with this change"
+	s := withStore(t)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 0 })
+	s.rotateToCrash()
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain statefulset/store", "To do:  "+warning, "only if you accept that: "+deleteStore)
+	s.expectOutput("scan -o json", warning)
+	s.fixSecret()
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain statefulset/store", "To do:  "+deleteStore)
+}
+
+func TestAdviceNamesAFailingPodOfAnotherWorkloadThatKICKHasNotRestarted(t *testing.T) {
+	const warning = "of another workload fails with this change"
+	for name, block := range blocksByPolicy {
+		t.Run(name, func(t *testing.T) {
+			s := withStore(t)
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 0 })
+			block(s)
+			s.rotateToCrash()
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain deployment/web", "!"+warning)
+			s.replacePod(5 * time.Minute)
+			s.expectOutput("explain deployment/web", warning)
+			s.expectOutput("explain statefulset/store", "!"+warning)
+			s.fixSecret()
+			s.c.Advance(time.Minute)
+			s.expectOutput("explain deployment/web", "!"+warning)
+		})
+	}
+}
+
+func TestAdviceToResumeNamesAnotherWorkloadThatFailsWithTheChange(t *testing.T) {
+	s := runningDeployment(t)
+	s.c.Create(v1alpha1.Deployment, "api", s.w.Spec, simulator.FastTiming)
+	s.setPaused(true)
+	s.c.Advance(time.Hour)
+	s.rotateToCrash()
+	s.c.Advance(time.Hour)
+	s.expectOutput("explain deployment/web", "To do:  the new Pods of deployment/api fail with this change", "rollout resume")
+}
