@@ -223,6 +223,14 @@ func TestAPausedDeploymentIsNotResumedWithoutItsKey(t *testing.T) {
 	s.expectOutput("explain deployment/small", v1alpha1.ReasonMissingSource, "!rollout resume")
 	s.expectOutput("scan -o json", "!rollout resume")
 	s.expectOutput("status -o json", "!rollout resume")
+
+	small.DeleteRequest()
+	for _, editor := range []bool{false, true} {
+		output := runner.Terminal{Cluster: s.c, Editor: editor}.Run("explain deployment/small")
+		if strings.Contains(output, resume) || !strings.Contains(output, v1alpha1.ReasonMissingSource) {
+			t.Errorf("without a request, explain says (editor: %t):\n%s", editor, output)
+		}
+	}
 }
 
 func TestTheOverrideOfAWindowNamesARunningHelmUpgrade(t *testing.T) {

@@ -166,13 +166,17 @@ func (r *factReader) readRelease(gathered *assess.Facts, fetch func() error) err
 // readKeys looks for required keys in sources with too many keys for the ledger. That reads their content, so a restart has to be likely.
 func (r *factReader) readKeys(gathered *assess.Facts, fetch func() error) (err error) {
 	requestIsOpen := r.request != nil && !r.request.Status.Phase.Terminal()
+	// With a pause or a partition, explain advises a replacement even without a request.
+	mayAdvise := r.advisesReplacement || gathered.Rollout.Paused || gathered.Rollout.Partitioned
+	// KICK may be down. A user who may not read the ledger also has no record of a source that no request lists.
+	unreadSources := slices.Concat(gathered.NewerVersionUnread, gathered.NeverRead)
 	for _, reference := range gathered.References {
-		unread := slices.Contains(gathered.NewerVersionUnread, reference.DisplayName()) // KICK may be down.
-		if r.advisesReplacement && unread && len(gathered.Missing) == 0 && len(reference.RequiredKeys) > 0 {
+		unread := slices.Contains(unreadSources, reference.DisplayName())
+		if mayAdvise && unread && len(gathered.Missing) == 0 && len(reference.RequiredKeys) > 0 {
 			gathered.UncheckedKeys = append(gathered.UncheckedKeys, reference)
 		}
 	}
-	if r.isPreview() || requestIsOpen || r.advisesReplacement || gathered.Rollout.Partitioned {
+	if r.isPreview() || requestIsOpen || mayAdvise {
 		err = r.noteIfForbidden(facts.ReadKeys, fetch())
 	}
 	gathered.UncheckedKeys = nil
