@@ -84,7 +84,8 @@ func (g *Generator) applyPolicy(spec v1alpha1.ClusterKickPolicySpec, noted judge
 	g.c.SetClusterPolicy("all", spec)
 }
 
-// writeTenantPolicy writes or deletes the KickPolicy of a namespace. The judge is not told, because it cannot loosen the cluster policy.
+// writeTenantPolicy writes or deletes the KickPolicy of a namespace. The judge is told only when, because that policy cannot loosen the
+// cluster policy. It can change which workload is the canary.
 func (g *Generator) writeTenantPolicy(t *rapid.T) func() {
 	name := simulator.Qualified("own", oneOf(t, "namespace", g.namespaces...))
 	deletes := oneIn(t, "deletes", 4)
@@ -93,6 +94,7 @@ func (g *Generator) writeTenantPolicy(t *rapid.T) func() {
 	spec.Restart = v1alpha1.Restart{Downtime: v1alpha1.DowntimeAccept, MaxConcurrent: oneOf(t, "limit", nil, new(int32(9)))}
 	spec.Schedule.Windows = oneOf(t, "windows", nil, nil, []v1alpha1.Window{simulator.DenyWindow})
 	return func() {
+		g.trace.Acts = append(g.trace.Acts, judge.Act{At: g.c.Now, Kind: judge.EditedTenantPolicy})
 		if deletes {
 			g.c.DeletePolicy(name)
 			return

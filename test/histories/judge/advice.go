@@ -143,7 +143,7 @@ func (t *Trace) lacks(q Question, source string) bool {
 	})
 }
 
-// quietAround reports whether no user has touched a workload lately, and every Pod is older than that. Either can end a wait.
+// quietAround reports whether no user has lately touched a workload or a policy, and every Pod is older. Either can end a wait.
 func (t *Trace) quietAround(q Question) bool {
 	during := t.lately(q.At)
 	acted := slices.ContainsFunc(t.Acts, func(act Act) bool { return during.has(act.At) })
