@@ -112,3 +112,28 @@ func TestABrokenWorkloadWithOnDeleteDoesNotWaitForACanaryThatItsBudgetBlocks(t *
 		})
 	}
 }
+
+// The workload that is down does not wait for one that cannot start. It is then the first with the change, and so the canary.
+func TestAWorkloadWithOnDeleteThatIsDownAndRestartsFirstIsTheCanary(t *testing.T) {
+	for flaw, follows := range map[simulator.Defect]bool{simulator.NoDefect: true, simulator.Crashes: false} {
+		for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.StatefulSet, v1alpha1.DaemonSet} {
+			t.Run(string(kind)+string(flaw), func(t *testing.T) {
+				s := newScenario(t, v1alpha1.Deployment, 1)
+				s.w.PauseRollouts()
+				s.rotate("2" + string(simulator.StaysNotReady))
+				store := s.c.Create(kind, "store", simulator.WorkloadSpec{Replicas: 1, OnDelete: true}, simulator.FastTiming)
+				s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
+				s.c.Advance(time.Minute)
+				s.withLeader().rotate("3" + string(flaw))
+				s.c.Advance(time.Minute)
+				s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.Paused = false })
+				s.c.Advance(time.Minute)
+				store.FollowAdvice()
+				s.c.Advance(time.Hour)
+				if followed := s.w.Spec.ID.Stamp != ""; followed != follows || store.Spec.ID.Stamp == "" {
+					t.Errorf("%s\nweb has followed: %t, and store has restartedAt %q", s.c.RecentLog(), followed, store.Spec.ID.Stamp)
+				}
+			})
+		}
+	}
+}
