@@ -138,3 +138,24 @@ func TestAdviceToResumeNamesAnotherWorkloadThatFailsWithTheChange(t *testing.T) 
 	s.c.Advance(time.Hour)
 	s.expectOutput("explain deployment/web", "To do:  the new Pods of deployment/api fail with this change", "rollout resume")
 }
+
+// The second of two canaries does not wait for the first, so no check of the gate names that one.
+func TestAdviceToOverrideNamesAFailingCanaryThatDoesNotBlock(t *testing.T) {
+	s, small := withCanary(t)
+	s.c.Create(v1alpha1.Deployment, "follower", simulator.WorkloadSpec{Replicas: 4}, simulator.FastTiming)
+	s.c.Advance(time.Minute)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) {
+		p.Restart.Canary = 2
+		p.Restart.MaxConcurrent = new(int32(1))
+	})
+	s.rotateToCrash()
+	s.c.Advance(2 * time.Minute)
+	s.closeWindow()
+	s.c.Advance(time.Minute)
+	s.expectRestarts(1)
+	second := "small"
+	if small.Spec.ID.Stamp != "" {
+		second = "web"
+	}
+	s.expectOutput("explain deployment/"+second, "--override", "with this change")
+}

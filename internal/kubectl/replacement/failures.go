@@ -19,6 +19,9 @@ import (
 // Failures warns of the Pods that already fail with what a restart would deliver. It belongs before any advice to restart, even by KICK.
 func Failures(in Input) (warnings advice.Steps) {
 	input := in.Explanation.ReplacementInput()
+	if !namesCanary(in.Explanation.GateInput) {
+		input.Canaries.SeenFailing = nil
+	}
 	var found []objection
 	if pod := in.failingPod(input); pod != nil {
 		found = append(found, in.ofFailingPod(pod))
@@ -27,6 +30,12 @@ func Failures(in Input) (warnings advice.Steps) {
 		warnings = append(warnings, failure.warning())
 	}
 	return warnings
+}
+
+// namesCanary reports whether the gate speaks of a canary. It does not to a workload that is a canary itself, whatever the others show.
+func namesCanary(input gate.Input) bool {
+	awaitsOne := input.Canaries.Incomplete || len(input.Canaries.WaitsFor) > 0
+	return input.Stale && input.Policy.Canaries() > 0 && awaitsOne
 }
 
 // failingPod returns a Pod of the workload that fails with the current template and values, nil for none.
