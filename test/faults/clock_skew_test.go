@@ -172,6 +172,7 @@ func TestTheClockOfANodeIsWrong(t *testing.T) {
 			must(t, m.Start())
 			f.check(t)
 			m.Stop()
+			nextSecond() // A write in the second of the last one leaves no new timestamp, so KICK would date it when it reads it.
 			for _, name := range f.names {
 				_, err := f.of[name].rewrite(t.Context(), "carried")
 				must(t, err)
