@@ -144,3 +144,28 @@ func TestAFailureOutlastsABriefReturnOfTheCanarysCopy(t *testing.T) {
 	s.c.Advance(time.Hour)
 	s.expectCanaryFailed(s.w)
 }
+
+// The new Pod is from the second of the correction, so only the request knows that it has the new value.
+func TestAFailedCanaryThatIsScaledUpWithTheCorrectionDecidesOnIt(t *testing.T) {
+	for flaw, follows := range map[simulator.Defect]bool{simulator.NoDefect: true, simulator.Crashes: false} {
+		t.Run("value"+string(flaw), func(t *testing.T) {
+			s, canary := withCanary(t)
+			s.rotateToCrash()
+			s.c.Advance(time.Hour)
+			canary.ScaleTo(0)
+			canary.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Stamp = "" })
+			s.c.Advance(time.Hour)
+			s.closeWindow()
+			s.c.Advance(s.c.Now.Truncate(time.Second).Add(time.Second).Sub(s.c.Now))
+			s.rotate("3" + string(flaw))
+			s.c.Advance(time.Millisecond)
+			canary.ScaleTo(1)
+			s.c.Advance(time.Hour)
+			s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Schedule = v1alpha1.Schedule{} })
+			s.c.Advance(time.Hour)
+			if followed := s.w.Spec.ID.Stamp != ""; followed != follows {
+				t.Errorf("%s\nweb has followed: %t", s.c.RecentLog(), followed)
+			}
+		})
+	}
+}

@@ -213,8 +213,15 @@ func (d Decision) hasPassed(trial v1alpha1.Trial) bool {
 	byRevision := d.Facts.Revision != nil && !d.Facts.Revision.CreatedAt.Before(changedAt)
 	inTemplate := byRestart || byRevision
 	rolledOut := inTemplate && !d.Facts.Rollout.OnDelete
-	haveChange := rolledOut || d.podsHaveLastChange(source)
+	haveChange := rolledOut || d.podsHaveLastChange(source) || d.wasFoundFresh(source)
 	return haveChange && !d.Facts.Changes[source].IsZero() && !d.soak().Pending()
+}
+
+// wasFoundFresh reports whether the request has ended because no Pod lacked the last change. Every later Pod has that change too, although
+// a Pod from the second of the change cannot show this, and no restart is going to replace it.
+func (d Decision) wasFoundFresh(source sourceref.Source) bool {
+	ended := d.Status.Ready().Reason == v1alpha1.ReasonAlreadyFresh
+	return ended && d.Assessment.UncoveredChanges[source].IsZero() && !d.Facts.Rollout.Partitioned
 }
 
 func (d Decision) podsHaveLastChange(source sourceref.Source) bool {
