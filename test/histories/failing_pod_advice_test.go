@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -158,4 +159,19 @@ func TestAdviceToOverrideNamesAFailingCanaryThatDoesNotBlock(t *testing.T) {
 		second = "web"
 	}
 	s.expectOutput("explain deployment/"+second, "--override", "with this change")
+}
+
+// The plugin compares no copies, so the gate cannot say that a canary blocks.
+func TestAdviceToOverrideNamesAFailingCanaryOfASharedSource(t *testing.T) {
+	s, _ := withCanary(t)
+	s.editPolicy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 0 })
+	s.c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: simulator.Namespace}})
+	restart := v1alpha1.Restart{Canary: 1, SharedSources: []string{"secret/db"}}
+	s.c.SetClusterPolicy("copies", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}, Restart: restart})
+	s.c.Advance(time.Minute)
+	s.rotateToCrash()
+	s.c.Advance(2 * time.Minute)
+	s.closeWindow()
+	s.c.Advance(time.Minute)
+	s.expectOutput("explain deployment/web", "--override", "with this change")
 }

@@ -32,10 +32,12 @@ func Failures(in Input) (warnings advice.Steps) {
 	return warnings
 }
 
-// namesCanary reports whether the gate speaks of a canary. It does not to a workload that is a canary itself, whatever the others show.
+// namesCanary reports whether the gate speaks of a canary that blocks. It does not if the workload is a canary too, and it may not if only
+// KICK can compare the copies of a source.
 func namesCanary(input gate.Input) bool {
-	awaitsOne := input.Canaries.Incomplete || len(input.Canaries.WaitsFor) > 0
-	return input.Stale && input.Policy.Canaries() > 0 && awaitsOne
+	return slices.ContainsFunc(input.OverridePrice(gate.Evaluate(input).All()), func(step advice.Step) bool {
+		return requeststatus.WaitFor(step.Block).IsCanary() && !step.Unchecked
+	})
 }
 
 // failingPod returns a Pod of the workload that fails with the current template and values, nil for none.
