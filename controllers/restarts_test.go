@@ -22,7 +22,7 @@ func TestARestartListsPodsOnceBeforeAndOnceAfter(t *testing.T) {
 	f.advance(10 * time.Second)
 	f.decide("web")
 	f.decide("web")
-	if diff := cmp.Diff(map[string]int{toListWorkloads: 2, toListPods: 2, toRecord: 3, toStamp: 1}, f.calls); diff != "" {
+	if diff := cmp.Diff(map[string]int{toListWorkloads: 3, toListPods: 2, toRecord: 3, toStamp: 1}, f.calls); diff != "" {
 		t.Errorf("calls (-want +got):\n%s", diff)
 	}
 }

@@ -110,7 +110,7 @@ run kubectl get kickrequests -n shop
 step "Changing the ConfigMap. KICK restarts web"
 change configmap/settings '{"data":{"greeting":"Welcome"}}' 0 1
 
-step "Changing the Secret. KICK restarts both, and leaves 30s between the restarts of web"
+step "Changing the Secret. KICK restarts one workload as the canary, and the other when that has stayed ready for 15s"
 change secret/db '{"stringData":{"password":"second"}}' 1 1
 
 step "kubectl rollout restart would bypass the policy, so KICK refuses it"

@@ -10,7 +10,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/slot"
 )
 
@@ -57,9 +56,8 @@ func (c *Controller) listRunning(ctx context.Context) (runningRestarts, error) {
 		if err != nil {
 			return nil, err
 		}
-		spec.Stalled = requeststatus.IsStalled(statusOf(kickRequest))
 		spec.Unrecorded = state.Reason == slot.Unrecorded
-		running[target.Key] = spec
+		running[target.Key] = slot.Describe(spec, statusOf(kickRequest))
 	}
 	return running, nil
 }
@@ -74,9 +72,8 @@ func (r *reconciliation) readSlotFacts(ctx context.Context, status *v1alpha1.Kic
 	}
 	spec, err := r.Gatherer.Resolver.SlotSpecOf(ctx, target)
 	if err == nil {
-		spec.Stalled = requeststatus.IsStalled(status)
 		spec.Unrecorded = true
-		r.limiter.countRunning(target.Key, spec)
+		r.limiter.countRunning(target.Key, slot.Describe(spec, status))
 	}
 	return err
 }

@@ -28,7 +28,7 @@ func TestWhatEachRestartBypasses(t *testing.T) {
 	want := map[string][]string{
 		"Redirected restart":   {"sync windows only windows with `manualSync`", "quiet period", "minimum interval"},
 		"Manual restart":       {"Helm release only a failed release", "Argo release"},
-		"`--override`":         {"schedule", "GitOps owner", "sync windows", "sync state", "Helm release", "disruption budget", "canary"},
+		"`--override`":         {"schedule", "GitOps owner", "sync windows", "sync state", "Helm release", "Pod Security", "disruption budget", "canary"},
 		"`--override-suspend`": {"suspend"},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

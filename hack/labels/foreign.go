@@ -43,9 +43,12 @@ var foreignKeys = []foreignKey{
 		"Explains why a workload has no GitOps owner.",
 	},
 	{
-		[]string{"deployment.kubernetes.io/revision", "rollout.argoproj.io/revision", "rollout.argoproj.io/revision-history"},
+		[]string{
+			"deployment.kubernetes.io/revision", "deployment.kubernetes.io/revision-history",
+			"rollout.argoproj.io/revision", "rollout.argoproj.io/revision-history",
+		},
 		annotation, "Deployment, ReplicaSet",
-		"Orders the revisions of a workload.",
+		"Orders the revisions of a workload, and shows a rollback.",
 	},
 	{
 		[]string{"rollouts-pod-template-hash"}, label, "ReplicaSet, Pod",

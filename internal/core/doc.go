@@ -26,6 +26,7 @@
 //	gitops             Who owns the workload, and is that owner in sync?
 //	helm               Has Helm applied the release that a change belongs to?
 //	disruption         Do the PodDisruptionBudgets allow a disruption?
+//	podsecurity        Would the namespace refuse the new Pods of a restart?
 //	slot               Does a workload hold a slot under the concurrency limits?
 //	canary             Which workloads restart first, and may the others follow?
 //

@@ -57,7 +57,9 @@ func deployment(namespace, name, source string) *appsv1.Deployment {
 func selectAllPolicy(namespace string) *v1alpha1.KickPolicy {
 	return &v1alpha1.KickPolicy{
 		ObjectMeta: named(namespace, "everything"),
-		Spec:       v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: &v1alpha1.Duration{}, MinInterval: &v1alpha1.Duration{}}},
+		Spec: v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{
+			QuietPeriod: &v1alpha1.Duration{}, MinInterval: &v1alpha1.Duration{}, CanarySoak: &v1alpha1.Duration{Duration: time.Second},
+		}},
 	}
 }
 

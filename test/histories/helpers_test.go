@@ -124,6 +124,9 @@ func (s *scenario) expectFresh() {
 
 func (s *scenario) editPolicy(edit func(*v1alpha1.KickPolicySpec)) { s.c.EditPolicy("all", edit) }
 
+// withoutCanary is for a scenario that needs several restarts with one value, or a bad value behind a successful restart.
+func withoutCanary(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = new(int32(0)) }
+
 func (s *scenario) expectRevocation(g *runner.Guide) {
 	s.Helper()
 	if !g.MayRevokeWithin(time.Hour) {

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kick-dev/kick/test/histories/runner"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/test/histories/simulator"
@@ -277,4 +279,18 @@ func TestRevertRestartsOnlyPodsThatStartedInBetween(t *testing.T) {
 		s.expectRestarts(1)
 		s.expectFresh()
 	})
+}
+
+func TestAWaitEndsAfterARevertByRecreatingTheSource(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1).withDefaults().withLeader()
+	s.rotate("2")
+	s.c.Advance(time.Second)
+	s.c.Remove(simulator.DB)
+	s.restoreSecret()
+	s.c.Advance(time.Hour)
+	s.expectRestarts(0)
+	s.expectFresh()
+	if output, _, err := (runner.Terminal{Cluster: s.c}).Wait(runner.WaitFor(s.w), time.Minute); err != nil {
+		t.Errorf("%s%v", output, err)
+	}
 }

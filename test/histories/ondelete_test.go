@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -148,7 +149,7 @@ func TestOnDeleteAdvisesWaitingForTheLastNewPod(t *testing.T) {
 		before := s.advice()
 		s.w.Timing.Stuck = true
 		s.replacePod(5 * time.Minute)
-		if after := s.advice(); !strings.HasPrefix(before, "delete") || !strings.HasPrefix(after, "keep the ready Pods") {
+		if after := s.advice(); !strings.HasPrefix(before, "delete") || !strings.HasPrefix(after, "to read the logs of a new Pod") {
 			s.Errorf("explain advises %q, and then %q", before, after)
 		}
 	})
@@ -220,4 +221,25 @@ func TestOnDeleteRaisesNoAlarmWhileOrderedPodsStartSlowly(t *testing.T) {
 		}
 		s.expectOneRestartFixes()
 	})
+}
+
+func TestACrashingPodWithOnDeleteRaisesTheAlarmSoon(t *testing.T) {
+	for _, replicas := range []int32{1, 3} {
+		for _, flaw := range []simulator.Defect{simulator.Crashes, simulator.Exits} {
+			t.Run(fmt.Sprint(replicas, flaw), func(t *testing.T) {
+				s := newScenario(t, v1alpha1.StatefulSet, 1).withDefaults()
+				s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) {
+					spec.OnDelete = true
+					spec.Replicas = replicas
+				})
+				s.withLeader().c.Advance(time.Hour)
+				s.rotate("2" + string(flaw))
+				s.c.Advance(time.Minute)
+				s.replacePod(0)
+				if !s.stallsWithin(2*time.Minute, func(int) {}) {
+					t.Errorf("no alarm: %s", s.c.DescribeRequest(s.w))
+				}
+			})
+		}
+	}
 }

@@ -165,3 +165,21 @@ func TestAQuickUndoStandsIfTheNewPodCrashes(t *testing.T) {
 	s.expectStalled(v1alpha1.ReasonRolledBack, "kubectl kick restart")
 	s.expectRestarts(1)
 }
+
+func TestAFailureEndsSoonAfterItsPolicyUnlessThePolicyReturns(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1).withLeader()
+	s.rotateToCrash()
+	s.c.Advance(2 * time.Minute)
+	s.undo()
+	s.c.Advance(5 * time.Minute)
+	s.c.DeletePolicy("all")
+	s.c.Advance(time.Minute)
+	s.editPolicy(func(*v1alpha1.KickPolicySpec) {})
+	s.c.Advance(time.Hour)
+	s.expectPhase(v1alpha1.PhaseFailed)
+	s.expectRestarts(1)
+
+	s.c.DeletePolicy("all")
+	s.c.Advance(6 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+}

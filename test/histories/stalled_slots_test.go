@@ -24,7 +24,7 @@ func crashingTenant(t *testing.T, limit int32, selector metav1.LabelSelector) *s
 	for i := range limit {
 		s.c.Create(v1alpha1.Deployment, simulator.Qualified(fmt.Sprint("web", i), "tenant"), simulator.WorkloadSpec{Replicas: 1}, simulator.FastTiming)
 	}
-	s.c.EditPolicy(simulator.Qualified("all", "tenant"), func(*v1alpha1.KickPolicySpec) {})
+	s.c.EditPolicy(simulator.Qualified("all", "tenant"), withoutCanary)
 	s.c.SetClusterPolicy("rule", v1alpha1.ClusterKickPolicySpec{NamespaceSelector: selector, Restart: v1alpha1.Restart{MaxConcurrent: &limit}})
 	s.startLeader()
 	s.c.Advance(time.Minute)

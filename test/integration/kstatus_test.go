@@ -38,6 +38,7 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit}:  status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress}:    status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseInProgress}: status.InProgressStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPodSecurity}:       status.FailedStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget}:  status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanarySuperseded}:  status.FailedStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCopy}:      status.InProgressStatus,

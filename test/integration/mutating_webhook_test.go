@@ -172,7 +172,18 @@ func injectOnUpdate(ctx context.Context, namespace, when string, edits ...func(*
 		after, _ := json.Marshal(w)
 		return admission.PatchResponseFromRaw(before, after)
 	}
-	server := httptest.NewTLSServer(&admission.Webhook{Handler: admission.HandlerFunc(inject)})
+	registerMutatingWebhook(ctx, namespace, when, inject, admissionv1.RuleWithOperations{
+		Operations: []admissionv1.OperationType{admissionv1.Update},
+		Rule: admissionv1.Rule{
+			APIGroups: []string{"apps", "argoproj.io"}, APIVersions: []string{"*"},
+			Resources: []string{"daemonsets", "deployments", "rollouts", "statefulsets"},
+		},
+	})
+}
+
+func registerMutatingWebhook(ctx context.Context, namespace, when string, handle admission.HandlerFunc, rule admissionv1.RuleWithOperations) {
+	GinkgoHelper()
+	server := httptest.NewTLSServer(&admission.Webhook{Handler: handle})
 	DeferCleanup(server.Close)
 	injector := &admissionv1.MutatingWebhookConfiguration{ObjectMeta: metadata("", namespace), Webhooks: []admissionv1.MutatingWebhook{{
 		Name: "injector.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(admissionv1.SideEffectClassNone),
@@ -181,13 +192,7 @@ func injectOnUpdate(ctx context.Context, namespace, when string, edits ...func(*
 		},
 		NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: namespace}},
 		MatchConditions:   []admissionv1.MatchCondition{{Name: "when", Expression: when}},
-		Rules: []admissionv1.RuleWithOperations{{
-			Operations: []admissionv1.OperationType{admissionv1.Update},
-			Rule: admissionv1.Rule{
-				APIGroups: []string{"apps", "argoproj.io"}, APIVersions: []string{"*"},
-				Resources: []string{"daemonsets", "deployments", "rollouts", "statefulsets"},
-			},
-		}},
+		Rules:             []admissionv1.RuleWithOperations{rule},
 	}}}
 	create(ctx, injector)
 	DeferCleanup(func(ctx SpecContext) { Expect(k8s.Delete(ctx, injector)).To(Succeed()) })

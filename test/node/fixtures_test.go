@@ -140,7 +140,10 @@ func selecting(workload string) *metav1.LabelSelector {
 }
 
 func (s *scenario) deployment(traits ...podOption) *appsv1.Deployment {
-	const name = "web"
+	return s.namedDeployment("web", traits...)
+}
+
+func (s *scenario) namedDeployment(name string, traits ...podOption) *appsv1.Deployment {
 	return &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec:       appsv1.DeploymentSpec{Selector: selecting(name), Template: s.template(name, traits)},

@@ -19,10 +19,11 @@ const (
 	ReadOwners      Read = "the GitOps objects"
 	ReadRelease     Read = "the Helm release"
 	ReadBudgets     Read = "PodDisruptionBudgets"
+	ReadPodSecurity Read = "the Pod Security level of the namespace"
 	ReadPods        Read = "the Pods and revisions of the workload"
 	ReadLive        Read = "the latest version of the workload"
 	ReadHelmRecords Read = "the records of the Helm release"
-	ReadKeys        Read = "whether large sources have the required keys"
+	ReadKeys        Read = "whether large or ignored sources have the required keys"
 	ReadBudgetPods  Read = "the Pods under the PodDisruptionBudgets"
 	ReadDiagnosis   Read = "why the rollout is not complete"
 	ReadConcurrency Read = "the restarts of other workloads"
@@ -51,6 +52,7 @@ func reads() []read {
 		{name: ReadOwners, fetch: (*Gathering).readOwners},
 		{name: ReadRelease, fetch: (*Gathering).readRelease},
 		{name: ReadBudgets, fetch: (*Gathering).readBudgets},
+		{name: ReadPodSecurity, fetch: (*Gathering).readPodSecurityLevel},
 		{name: ReadPods, fetch: (*Gathering).readPods, withoutRequest: true},
 
 		{name: ReadLive, fetch: (*Gathering).readLive, need: assess.NeedLive},
@@ -133,6 +135,7 @@ func (g *Gathering) RefreshedFacts(ctx context.Context, kickRequest *v1alpha1.Ki
 	if !g.Facts.Budgets.PodsListed {
 		err = errors.Join(err, again.readBudgets(ctx))
 	}
+	again.observeOlderPods()
 	again.Facts.UncheckedKeys = nil
 	again.checkMounts()
 	return again.Facts, err

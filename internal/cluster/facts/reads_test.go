@@ -48,7 +48,7 @@ func TestRefreshedFactsKeepTheClassesThatThePodsMount(t *testing.T) {
 		t.Fatal(err)
 	}
 	cluster := fake.NewClientBuilder().WithScheme(scheme).WithObjects(pod, followsCSI).Build()
-	resolver := &Resolver{Cache: cluster, Workloads: &workload.Client{Live: cluster}, Budgets: noBudgets{}}
+	resolver := &Resolver{Cache: cluster, Namespaces: cluster, Workloads: &workload.Client{Live: cluster}, Budgets: noBudgets{}}
 	gatherer := &Gatherer{Resolver: resolver, Mounts: noMountStatuses{}, Now: time.Now}
 	target, _ := workload.Of(web)
 	g := gatherer.Begin(target)

@@ -5,6 +5,9 @@ import (
 	"maps"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/podsecurity"
+
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -14,8 +17,9 @@ import (
 
 // cachedPodList is the list of Pods of a request that waits at the gate.
 type cachedPodList struct {
-	pods  []freshness.Pod
-	nodes rollout.Nodes
+	pods        []freshness.Pod
+	nodes       rollout.Nodes
+	podSecurity podsecurity.Check
 	// version and changes say what the list is valid for. Pods that come, go or get ready change the version of their workload.
 	version string
 	changes freshness.Changes
@@ -30,11 +34,12 @@ func (l *cachedPodList) validFor(version string, changes freshness.Changes) bool
 func (g *Gathering) readPods(ctx context.Context) error {
 	cached := g.ReconcileCache.podList
 	switch {
-	case g.workloadIsLive, g.rotationsNeedPods(), trial.NeedsPods(&g.Facts):
+	case g.workloadIsLive, g.rotationsNeedPods(), g.olderPodsMayReadMore(), trial.NeedsPods(&g.Facts):
 		return g.ReadSnapshot(ctx)
 	case assess.Idle(g.Request, &g.Facts, g.Now()):
 		return nil
-	case cached.validFor(g.Workload.ResourceVersion(), g.Facts.Changes):
+	case cached.validFor(g.Workload.ResourceVersion(), g.Facts.Changes) && cached.podSecurity.SameLevel(g.podSecurityLevel):
+		g.Facts.PodSecurity = cached.podSecurity
 		pods := freshness.WithDeclaredSources(cached.pods, g.Facts.References)
 		g.Facts.Snapshot = freshness.Snapshot{Pods: pods, Nodes: cached.nodes, Revision: g.ReconcileCache.revision}
 		g.reused = true
@@ -48,14 +53,18 @@ func (g *Gathering) readPods(ctx context.Context) error {
 func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 	g.reused = false
 	g.Facts.PodsListedAt = g.Now()
-	if err := g.inspection.ListPods(ctx); err != nil {
+	g.Facts.PodSecurity = g.podSecurityLevel
+	selection := disruption.Selection{Candidates: g.otherBudgets}
+	if err := g.inspection.ListPods(ctx, g.Facts.PodSecurity.Add, selection.Add); err != nil {
 		return err
 	}
+	g.noteBudgetsOfPods(selection.Names)
 	if err := g.readRevision(ctx); err != nil {
 		return err
 	}
 	g.Facts.Pods = freshness.WithDeclaredSources(g.inspection.Pods.Evidence, g.Facts.References)
 	g.Facts.PodSummary = rollout.SummarizePods(g.inspection.Pods.OfRollout, g.Facts.Revision)
+	g.observeOlderPods()
 	g.Facts.Nodes = rollout.Nodes{}
 	if err := g.readNodes(ctx); err != nil {
 		return err
@@ -101,6 +110,7 @@ func (g *Gathering) Remember(step request.Step) {
 	if step.Status.Gate != nil && !g.gateChecksPods() {
 		g.ReconcileCache.podList = &cachedPodList{
 			pods: g.Facts.Pods, nodes: g.Facts.Nodes, version: g.Workload.ResourceVersion(), changes: g.Facts.Changes,
+			podSecurity: g.Facts.PodSecurity,
 		}
 	}
 	if len(step.Checked) > 0 {

@@ -19,7 +19,7 @@ func idle(in *input) bool {
 		return !keepsOwnPods(in)
 	case len(in.reopeningChanges()) > 0, in.Stage == requeststatus.Failed, in.startsAdoption():
 		return false
-	case in.Stamp != NoStamp && !mayHaveKeptPods:
+	case in.Stamp != NoStamp && !mayHaveKeptPods && !in.hasUnlistedChecks():
 		return true // The restart covers all changes. If somebody has rolled it back above a partition, KICK respects that.
 	case midRollout(in) && in.status != noRequest:
 		return true

@@ -26,6 +26,8 @@ type Budget struct {
 	Expected, Healthy, Desired int
 	// MinAvailable and MaxUnavailable are those of the spec.
 	MinAvailable, MaxUnavailable *intstr.IntOrString
+	// ByAddedLabel is true if the budget selects Pods of the workload, and not its Pod template. It may then select only some of them.
+	ByAddedLabel bool
 	// Pods are the selected Pods. They are listed only if NeedsPodList is true.
 	Pods []Pod
 }
@@ -129,6 +131,9 @@ func (b Budget) mayLoseReadyPods(workload rollout.State) bool {
 		if pod.OfWorkload && pod.Ready {
 			ready++
 		}
+	}
+	if b.ByAddedLabel && ready > 0 { // The rollout counts the other Pods too.
+		ready = max(ready, workload.Replicas-workload.Missing)
 	}
 	return workload.MinAvailable == 0 || ready > workload.MinAvailable
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // The defaults of --request-ttl and --history-ttl.
@@ -20,9 +19,6 @@ type Retention int
 const (
 	Keep Retention = iota
 	Delete
-	// ClearFailure means that the failed request of a workload without a policy stays only for its history. It leaves the phase Failed,
-	// so that its alert ends.
-	ClearFailure
 )
 
 // Retain says what becomes of an ended request, and when to check again. A request stays for ttl, and for historyTTL if it has restarted
@@ -41,8 +37,6 @@ func (t Transition) Retain(ttl, historyTTL time.Duration) (Retention, time.Time)
 		return Keep, time.Time{} // Otherwise KICK would adopt the workload again, and trust sources that were created meanwhile.
 	case len(t.Before.History) == 0 && t.unrecordedRestart() == nil, !t.Now.Before(ended.Add(historyTTL)):
 		return Delete, time.Time{}
-	case requeststatus.StageOf(t.Before) == requeststatus.Failed:
-		return ClearFailure, time.Time{}
 	default:
 		return Keep, ended.Add(historyTTL)
 	}

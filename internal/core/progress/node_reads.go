@@ -16,9 +16,14 @@ const nodeSample = 16
 // whose Pods just start and stop needs none. The status is nil without a request.
 //
 // The mark of the node controller can stay on a Pod after its node is back. So the nodes of marked Pods come first, and once a node is
-// found to be down, the other marks are believed.
+// found to be down, the other marks are believed, until only they stand between a restart and its success.
 func (r *Rollout) NodesToRead(status *v1alpha1.KickRequestStatus) []string {
-	search := r.searchNodes(cmp.Or(status, &v1alpha1.KickRequestStatus{}).CurrentRollout)
+	status = cmp.Or(status, &v1alpha1.KickRequestStatus{})
+	search := r.searchNodes(status.CurrentRollout)
+	awaitsResult := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
+	if awaitsResult && search.unexplained == 0 && !r.hasPodToReplace() {
+		search.marked = append(search.marked, search.believed...)
+	}
 	if !r.needsMoreNodes(search) {
 		return nil
 	}
@@ -31,7 +36,9 @@ func (r *Rollout) NodesToRead(status *v1alpha1.KickRequestStatus) []string {
 type nodeSearch struct {
 	// marked and others are the unread nodes of Pods with and without the mark.
 	marked, others []string
-	foundDown      bool
+	// believed are the unread nodes of marked Pods once a node is found to be down.
+	believed  []string
+	foundDown bool
 	// unexplained counts the Pods whose nodes were read, and that neither those nodes nor the record of the restart can excuse.
 	unexplained int
 }
@@ -51,7 +58,9 @@ func (r *Rollout) searchNodes(restart *v1alpha1.Rollout) nodeSearch {
 			search.others = append(search.others, nodeName(pod))
 		case !read && !search.foundDown:
 			search.marked = append(search.marked, nodeName(pod))
-		case !read, r.isExplainedBy(node, pod, restart):
+		case !read:
+			search.believed = append(search.believed, nodeName(pod))
+		case r.isExplainedBy(node, pod, restart):
 		case added > 0 && !r.hasFailed(pod):
 			added--
 		case downBefore > 0:
@@ -77,6 +86,19 @@ func (r *Rollout) needsMoreNodes(search nodeSearch) bool {
 	default:
 		return search.unexplained < nodeSample // The restart waits for these Pods, whatever the other nodes say.
 	}
+}
+
+// hasPodToReplace reports whether a Pod of an older revision runs on a node that works.
+func (r *Rollout) hasPodToReplace() bool {
+	return slices.ContainsFunc(r.Pods, func(pod freshness.Pod) bool {
+		return !pod.Terminating() && !r.isNew(&pod) && !r.NodeOf(&pod).NotReady
+	})
+}
+
+// nodeUnknown reports whether a dead node may be why a Pod is down, and KICK could have read that node but has not.
+func (r *Rollout) nodeUnknown(pod *freshness.Pod) bool {
+	_, read := r.Nodes.ByName[nodeName(pod)]
+	return !read && len(r.Nodes.ByName) >= nodeSample && r.mayHaveLostNode(pod)
 }
 
 // isExplainedBy reports whether a node may excuse its Pod.

@@ -92,3 +92,37 @@ func BenchmarkUnreadyPods(b *testing.B) {
 		})
 	}
 }
+
+func TestARestartSucceedsOnlyAfterAllNodesThatExcuseItsPodsAreRead(t *testing.T) {
+	r, down := onNodes(strings.Repeat("rm", 100) + "s")
+	status := &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseExecuting}
+	readNodes := func() {
+		for names := r.NodesToRead(status); len(names) > 0; names = r.NodesToRead(status) {
+			for _, node := range names {
+				r.Nodes.ByName[node] = rollout.Node{NotReady: down[node]}
+			}
+		}
+	}
+	r.Pods[0].Origin.Controller = "web-1"
+	if readNodes(); len(r.Nodes.ByName) != nodeSample {
+		t.Errorf("%d nodes are read while an old Pod is left", len(r.Nodes.ByName))
+	}
+	r.Pods[0].Origin = r.Pods[2].Origin
+	if readNodes(); len(r.Readiness(Restart{}).Counting) != 1 {
+		t.Error("the Pod whose node is back is excused")
+	}
+}
+
+func TestAPodWithAnUnreadNodeExcusesNoReplacement(t *testing.T) {
+	r, _ := onNodes("r" + strings.Repeat("u", 20))
+	r.State.Missing = 20
+	r.State.Progress = rollout.Progress{}
+	for i := range r.Pods {
+		if r.Pods[i].StartedAt = (time.Time{}); i <= nodeSample {
+			r.Nodes.ByName[r.Pods[i].Node] = rollout.Node{}
+		}
+	}
+	if health := r.Health(nil); len(health.Unready) != 20 || len(health.Starting) != 4 {
+		t.Errorf("of %d unready Pods, %d may not have failed by themselves", len(health.Unready), len(health.Starting))
+	}
+}

@@ -62,7 +62,7 @@ func (r *Rollout) CheckOwn(stored *v1alpha1.Progress, startedAt time.Time) Resul
 // CheckOther checks somebody else's rollout, which may have been stuck for days when KICK first sees it.
 func (r *Rollout) CheckOther(stored *v1alpha1.Progress, justResumed bool) Result {
 	return r.check(stored, r.Now, func() time.Time {
-		if justResumed {
+		if justResumed || r.Revision.Reused { // The age of a reused revision does not show when the rollback began.
 			return r.Now
 		}
 		leavesTimeToObserve := r.Now.Add(min(minObservationTime, r.Deadline/2) - r.Deadline)

@@ -71,7 +71,7 @@ func TestWhichRestartsSoak(t *testing.T) {
 		"an override":                  {decisionWith(withCanary, soaks), canary.Assignment{}, true},
 		"an override without a change": {decisionWith(withCanary, soaks, onlyManual), canary.Assignment{}, false},
 	} {
-		if got := restartOf(tc.d).stamp(tc.assignment).Status.CurrentRollout.Soaking; got != tc.want {
+		if got := restartOf(tc.d).stamp(gate.Input{Canaries: tc.assignment}).Status.CurrentRollout.Soaking; got != tc.want {
 			t.Errorf("%s: soaking %t", name, got)
 		}
 	}

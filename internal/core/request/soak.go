@@ -24,7 +24,7 @@ func (d decision) soak() Step {
 	}
 	if d.facts.Policy.Canaries() == 0 && d.facts.HasCanaryLabel {
 		message = textutil.JoinParts(fmt.Sprintf("this workload has the label %s, so its new Pods have to %s", v1alpha1.CanaryLabel, goal),
-			"other workloads wait for it only if their policy sets restart.canary")
+			"other workloads wait for it only if their policy has canaries")
 	}
 	if pod := d.Soak.RestartedPod; pod != "" {
 		message = textutil.JoinParts(message, "a container of Pod "+pod+" has restarted, so the soak time starts again")
@@ -50,10 +50,12 @@ func (d decision) soak() Step {
 // soakingSince returns since when the canary has been soaking without a fault, nil if it has not. After a fault, a later Pod may be the
 // replacement of the broken one, and must not be taken for one that scaling has added.
 func (d decision) soakingSince() *metav1.Time {
+	draining := d.Situation == assess.Draining && d.Soak.Pending()
+	soaks := d.Situation == assess.Soaking || draining
 	switch {
 	case d.Soak.RestartedPod != "", d.Readiness.Unready.AnyFailing():
 		return nil
-	case d.Situation == assess.Soaking && d.Restart.SoakingSince == nil:
+	case soaks && d.Restart.SoakingSince == nil:
 		return new(metav1.NewTime(d.now.Truncate(time.Second)))
 	default:
 		return d.Restart.SoakingSince.DeepCopy()

@@ -90,6 +90,7 @@ var (
 	MinInterval          = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMinInterval, BlockedByPolicy)
 	EvictionBlocked      = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, BlockedExternally)
 	Downtime             = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime, BlockedExternally)
+	PodSecurity          = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPodSecurity, BlockedExternally)
 	DisruptionBudget     = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget, BlockedExternally)
 	AwaitingCanary       = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary, WaitingForCanary)
 	AwaitingCopy         = newWait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCopy, BlockedExternally)

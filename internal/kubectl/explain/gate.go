@@ -16,9 +16,7 @@ func gateChecksOf(in Input, explanation request.Explanation) []GateCheck {
 	}
 	var checks []GateCheck
 	for _, result := range explanation.Gate {
-		check := GateCheck{
-			Name: string(result.Name), Passed: result.Block == nil, ShowDetail: result.Overridden || result.Name == gate.CheckCanary,
-		}
+		check := GateCheck{Name: string(result.Name), Passed: result.Block == nil, ShowDetail: result.Overridden}
 		switch {
 		case result.Block != nil:
 			check.Reason = result.Block.Reason
@@ -38,7 +36,9 @@ func gateChecksOf(in Input, explanation request.Explanation) []GateCheck {
 			continue
 		}
 		if result.Name == gate.CheckCanary && check.Passed && !result.Overridden {
-			check.Detail = cmp.Or(explanation.GateInput.Canaries.DescribeRole(), recordedRole(in.Request), check.Detail)
+			role := cmp.Or(explanation.GateInput.Canaries.DescribeRole(), recordedRole(in.Request))
+			check.Detail = cmp.Or(role, check.Detail)
+			check.ShowDetail = role != "" || !in.Facts.Policy.OnlyDefaultCanary()
 		}
 		checks = append(checks, check)
 	}

@@ -34,8 +34,7 @@ func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (
 	usage := &gate.Usage{ClusterLimit: r.installed.MaxConcurrent()}
 	for key, other := range r.others {
 		if key != r.target.Key && r.holdsSlot(ctx, g, key, &other.Status) {
-			spec := slotSpecOf(ctx, g, key)
-			spec.Stalled = requeststatus.IsStalled(&other.Status)
+			spec := slot.Describe(slotSpecOf(ctx, g, key), &other.Status)
 			spec.Standstill = quoted == "" && other.Status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
 			usage.Set(key.ID(), spec)
 		}

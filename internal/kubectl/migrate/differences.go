@@ -190,10 +190,9 @@ func (m *Migration) compareWave(w Workload) {
 
 // generalDifferences are the differences that concern every workload.
 var generalDifferences = []string{
-	"KICK does not restart immediately. By default it waits until nothing has changed for 5s, leaves 30s between two restarts of a " +
-		"workload, and waits for running rollouts, Helm upgrades and PodDisruptionBudgets (see kubectl explain kickpolicy.spec.restart). " +
-		"It restarts at most 50 workloads at a time " +
-		"(chart value maxConcurrentRestarts).",
+	"KICK restarts one workload first, where Reloader restarts all, and the others 15s after its rollout. " +
+		"To turn that off, set restart.canary: 0. KICK also waits for 5s without changes, 30s between restarts, rollouts, Helm and " +
+		"PodDisruptionBudgets, and restarts at most 50 workloads at a time.",
 	"KICK sets the annotation kubectl.kubernetes.io/restartedAt for any --reload-strategy: let your GitOps tool ignore it. " +
 		"Removing the old tool's variables or annotations from a Pod template restarts the Pods once.",
 	"While both tools run, a change may restart a workload twice. Set restart.quietPeriod: 30s during that time.",

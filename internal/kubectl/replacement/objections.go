@@ -68,6 +68,8 @@ func ofBlock(block *gate.Block, input gate.Input) objection {
 		if block.Wait == requeststatus.MissingSource || len(found.wayOut) == 0 {
 			found.wayOut = block.Row().Advice(input.Target)
 		}
+	case block.Wait == requeststatus.PodSecurity:
+		found.wayOut = advice.Say(block.Row().Step)
 	case !block.IsCanary():
 	case block.Wait == requeststatus.CanaryFailed, crashes, block.Reported: // A reported wait does not show whether the canary crashes.
 		local := block.Canary
@@ -157,7 +159,7 @@ func unchecked(in Input, input gate.Input, warnings advice.Steps) (steps advice.
 	}
 	canaryNamed := slices.ContainsFunc(warnings, func(step advice.Step) bool { return requeststatus.WaitFor(step.Block).IsCanary() })
 	unread := slices.Concat(in.Facts.NewerVersionUnread, in.Facts.NeverRead)
-	add(input.Policy.Canaries() > 0 && input.Canaries.Incomplete && !canaryNamed && !passedGate(in, input), v1alpha1.ReasonAwaitingCanary,
+	add(input.MayWaitForCanary() && input.Canaries.Incomplete && !canaryNamed && !passedGate(in, input), v1alpha1.ReasonAwaitingCanary,
 		"whether a canary has passed with this change, because only KICK can see all results")
 	add(in.SourceForbidden, v1alpha1.ReasonMissingSource, "whether the required Secrets and keys exist, because you may not read them")
 	add(input.Owners.FromRequestStatus, v1alpha1.ReasonSyncInProgress, "Argo CD or Flux, because you may not read their objects")

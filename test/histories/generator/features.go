@@ -17,6 +17,7 @@ import (
 func (g *Generator) features() []func(*rapid.T) {
 	return []func(*rapid.T){
 		g.addTenants, g.addFlux, g.addHelm, g.addBudget, g.addStrategies, g.addJobs, g.addCopies, g.addWreck, g.addNodeEvents,
+		g.addPodSecurity,
 	}
 }
 
@@ -88,6 +89,19 @@ func (g *Generator) upgrade(t *rapid.T) func() {
 // addBudget lets one PodDisruptionBudget select all Pods, which limits the restarts to one.
 func (g *Generator) addBudget(*rapid.T) {
 	g.c.HasPDB = len(g.namespaces) == 1
+	g.c.RoleBudget = g.extraDraws.IntN(2) == 0
+}
+
+// addPodSecurity lets a namespace enforce, for a while, a level that its Pods do not meet.
+func (g *Generator) addPodSecurity(*rapid.T) {
+	g.actions = append(g.actions, func(t *rapid.T) func() {
+		in := oneOf(t, "namespace", g.namespaces...)
+		length := millis(t, "lasts", 1000, 40000, 600000)
+		return func() {
+			g.c.EnforcePodSecurity(in, true)
+			g.c.After(length, func() { g.c.EnforcePodSecurity(in, false) })
+		}
+	})
 }
 
 // addStrategies gives some workloads the strategy OnDelete or Recreate or a partition, and some StatefulSets their order.

@@ -3,6 +3,8 @@ package generator
 import (
 	"time"
 
+	"github.com/kick-dev/kick/test/histories/judge"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
@@ -13,12 +15,16 @@ import (
 
 // This file has what users and their tools do to workloads, Pods and requests.
 
-// deploy applies a new image, which may not exist.
+// deploy applies a new image, which may not exist. The new template may read another key.
 func (g *Generator) deploy(t *rapid.T) func() {
 	w := g.workload(t)
 	missing := oneIn(t, "image is missing", 15)
+	otherKey := map[int]int{simulator.ReadsKeyA: simulator.ReadsKeyB, simulator.ReadsKeyB: simulator.ReadsKeyA}
 	return func() {
 		w.UpdateSpec(func(s *simulator.WorkloadSpec) {
+			if layout, has := otherKey[s.ID.Layout]; has && g.extraDraws.IntN(2) == 0 {
+				s.ID.Layout = layout
+			}
 			s.ID.Image++
 			s.ID.ImageMissing = missing
 		})
@@ -142,6 +148,9 @@ func (g *Generator) askForRestart(t *rapid.T) func() {
 	}
 	override := g.fixed.OverrideRight == v1alpha1.OverrideInCluster && g.c.Chart == nil && rapid.Bool().Draw(t, "override")
 	return func() {
+		if override {
+			g.trace.Act(w, judge.Overrode)
+		}
 		w.RequestManualRestart(v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(g.c.Now), RequestedBy: "alice", Override: override})
 	}
 }

@@ -3,6 +3,8 @@ package runner
 import (
 	"context"
 
+	"github.com/kick-dev/kick/test/histories/simulator"
+
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/internal/core/disruption"
@@ -14,7 +16,11 @@ func (c *Cluster) In(context.Context, string) ([]disruption.Budget, error) {
 		return nil, nil
 	}
 	expected, ready := c.countPods()
-	return []disruption.Budget{{Name: "all", Selector: labels.Everything(), Expected: expected, Healthy: ready, Desired: expected - 1}}, nil
+	selector := labels.Everything()
+	if c.RoleBudget {
+		selector = labels.SelectorFromSet(labels.Set{simulator.RoleLabel: "member"})
+	}
+	return []disruption.Budget{{Name: "all", Selector: selector, Expected: expected, Healthy: ready, Desired: expected - 1}}, nil
 }
 
 func (c *Cluster) countPods() (expected, ready int) {

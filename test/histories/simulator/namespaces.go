@@ -4,6 +4,11 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/test/histories/judge"
+
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
@@ -54,6 +59,28 @@ func (w *Workload) layoutOf(id TemplateID) podLayout {
 		}
 	}
 	return s
+}
+
+// EnforcePodSecurity gives a namespace a Pod Security level that no template meets, or takes it away. The simulator goes on creating Pods,
+// so only the judge holds a restart against KICK.
+func (c *Cluster) EnforcePodSecurity(in string, enforces bool) {
+	const label = "pod-security.kubernetes.io/enforce"
+	stored := c.Objects[Address{"Namespace", in}]
+	if stored == nil {
+		return
+	}
+	namespace := &corev1.Namespace{}
+	CopyInto(namespace, stored)
+	if delete(namespace.Labels, label); enforces {
+		metav1.SetMetaDataLabel(&namespace.ObjectMeta, label, "restricted")
+	}
+	c.Logf("namespace %s enforces Pod Security: %t", in, enforces)
+	c.Put(namespace)
+	for _, w := range c.SortedWorkloads() {
+		if w.Key.Namespace() == in {
+			c.Trace.block(w.Key, judge.PodSecurityEnforced, enforces)
+		}
+	}
 }
 
 // DeleteNamespace deletes a namespace with its workloads, sources and policies.

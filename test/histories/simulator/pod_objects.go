@@ -12,6 +12,9 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
+// RoleLabel is a label of Pods that no template has.
+const RoleLabel = "role"
+
 // listPods answers a list of Pods.
 func (w *Workload) listPods() []corev1.Pod {
 	objects := make([]corev1.Pod, len(w.Pods))
@@ -35,6 +38,9 @@ func (p *Pod) object() corev1.Pod {
 	}
 	if p.Workload.IsArgoRollout() {
 		object.Labels[rolloutHashLabel] = p.Revision.name
+	}
+	if p.Workload.Cluster.RoleBudget {
+		object.Labels[RoleLabel] = "member"
 	}
 	if p.Deleted {
 		end := InSeconds(p.deletedAt.Add(gracePeriod))

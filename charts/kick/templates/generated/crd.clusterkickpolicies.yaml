@@ -443,7 +443,7 @@ spec:
                   canary:
                     description: |-
                       canary is the number of workloads that restart first when a change affects several workloads. The others keep their old Pods until
-                      these canaries have succeeded. By default there are no canaries.
+                      these canaries have succeeded. Defaults to 1 in a policy that selects workloads. Set 0 to restart all at once.
 
                       To choose a canary, give the workload the label kick.dev/canary: "true".
 
@@ -624,7 +624,7 @@ spec:
                     description: |-
                       sharedSources lists Secrets and ConfigMaps that are copied to several namespaces, such as a CA bundle. KICK treats copies with the
                       same content as one change, and chooses its canaries from all namespaces of the policy. By default each namespace has its own
-                      canaries. The field requires canary, and is valid only in a ClusterKickPolicy.
+                      canaries. The field needs at least one canary, and is valid only in a ClusterKickPolicy.
 
                       Example: [configmap/ca-bundle, secret/registry]
                     items:

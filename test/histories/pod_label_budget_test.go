@@ -1,0 +1,45 @@
+package histories
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/simulator"
+)
+
+func underRoleBudget(t *testing.T) (s *scenario, other *simulator.Workload) {
+	s = newScenario(t, v1alpha1.StatefulSet, 1)
+	s.c.HasPDB = true
+	s.c.RoleBudget = true
+	s.editPolicy(withoutCanary)
+	other = s.c.Create(v1alpha1.StatefulSet, "zone-b", simulator.WorkloadSpec{Replicas: 3}, simulator.FastTiming)
+	s.c.Advance(time.Minute)
+	return s.withLeader(), other
+}
+
+func TestABudgetThatSelectsALabelOfThePodsBlocksARestart(t *testing.T) {
+	s, other := underRoleBudget(t)
+	other.Live()[0].FailProbe(time.Hour)
+	s.c.Advance(time.Minute)
+	s.rotate("2")
+	s.c.Advance(10 * time.Minute)
+	s.expectRestarts(0)
+	s.expectMessage(v1alpha1.ReasonDisruptionBudget)
+	s.c.Advance(2 * time.Hour)
+	s.expectRestarts(2)
+}
+
+func TestWorkloadsUnderABudgetOfPodLabelsRestartOneAtATime(t *testing.T) {
+	s, other := underRoleBudget(t)
+	s.c.Trace.Limit = 1
+	s.w.Timing.Startup = time.Minute
+	other.Timing.Startup = time.Minute
+	s.rotate("2")
+	s.c.Advance(time.Minute)
+	s.replaceLeader()
+	s.c.Advance(time.Minute)
+	s.expectRestarts(1)
+	s.c.Advance(time.Hour)
+	s.expectRestarts(2)
+}
