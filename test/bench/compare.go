@@ -52,7 +52,7 @@ var comparisonPhases = []phase{
 	{name: "adoption", run: adoption},
 	{name: "defaults", run: withDefaults},
 	{name: "change", run: func(ctx context.Context, b *bench) error {
-		if err := b.useSettings(ctx, false); err != nil {
+		if err := b.useSettings(ctx, withoutDelays); err != nil {
 			return err
 		}
 		return oneChange(ctx, b)

@@ -13,61 +13,108 @@ import (
 // restart does not coincide with another's change.
 const stagger = 270 * time.Millisecond
 
-// defaults repeats the three experiments with the default quiet period, minimum interval and limit on restarts. These settings
-// delay restarts on purpose, so the times have no targets.
+// settings are values for the policies and the chart.
+type settings struct {
+	// restart is a merge patch for the field of that name.
+	restart string
+	// limited keeps the chart's limit on concurrent restarts.
+	limited bool
+}
+
+var (
+	defaultSettings = settings{restart: "null", limited: true}
+	withoutCanary   = settings{restart: `{"quietPeriod":null,"minInterval":null,"canarySoak":null,"canary":0}`, limited: true}
+	withoutDelays   = settings{restart: `{"quietPeriod":"0s","minInterval":"0s","canarySoak":"0s","canary":null}`}
+)
+
+// canaryDelaySeconds is the target for how much later the default canary may finish sources that have one reader each.
+const canaryDelaySeconds = 15
+
+// defaults repeats the three experiments with the default canary, quiet period, minimum interval and limit on restarts, and two of them
+// with restart.canary: 0. These settings delay restarts on purpose, so only the difference has a target.
 func defaults(ctx context.Context, b *bench) error {
-	if err := b.useSettings(ctx, true); err != nil {
+	if err := b.useSettings(ctx, withoutCanary); err != nil {
 		return err
 	}
-	return withDefaults(ctx, b)
+	without, err := b.runSeries(ctx, "canary: 0", b.fanOutStep(), b.burstStep(3*b.shape.Burst))
+	if err != nil {
+		return err
+	}
+	if err := b.useSettings(ctx, defaultSettings); err != nil {
+		return err
+	}
+	with, err := b.runDefaults(ctx)
+	if err != nil {
+		return err
+	}
+	later := with["burst"].lastReady - without["burst"].lastReady
+	b.report.add(fmt.Sprintf("default canary: %d sources changed at once", b.shape.Burst), "last Pod ready, after that of canary: 0",
+		later.Seconds(), "s").atMost(canaryDelaySeconds)
+	return nil
 }
 
 func withDefaults(ctx context.Context, b *bench) error {
+	_, err := b.runDefaults(ctx)
+	return err
+}
+
+func (b *bench) runDefaults(ctx context.Context) (map[string]outcome, error) {
+	single := seriesStep{"change", "1 change, 1 consumer (%d times)", b.staggered(), b.restartStaggered}
 	// Earlier phases change the first workloads in quick succession, which can double their minimum interval.
-	burst := b.shape.apps(b.shape.Burst, b.shape.Burst)
-	for _, e := range []struct {
-		name, title string
-		keys        []client.ObjectKey
-		run         experiment
-	}{
-		{"change", "1 change, 1 consumer (%d times)", b.staggered(), b.restartStaggered},
-		{"fan-out", "1 change, %d consumers", b.shape.sharedConsumers(), b.restartSharedConsumers},
-		{"burst", "%d sources changed at once", burst, func(ctx context.Context) ([]time.Duration, error) {
-			return b.restartApps(ctx, burst...)
-		}},
-	} {
-		if err := awaitInterval(ctx, b, e.keys); err != nil {
-			return err
+	return b.runSeries(ctx, "defaults", single, b.fanOutStep(), b.burstStep(b.shape.Burst))
+}
+
+// seriesStep is an experiment with the workloads that it restarts.
+type seriesStep struct {
+	name, title string
+	keys        []client.ObjectKey
+	run         experiment
+}
+
+func (b *bench) fanOutStep() seriesStep {
+	return seriesStep{"fan-out", "1 change, %d consumers", b.shape.sharedConsumers(), b.restartSharedConsumers}
+}
+
+func (b *bench) burstStep(from int) seriesStep {
+	keys := b.shape.apps(from, b.shape.Burst)
+	return seriesStep{"burst", "%d sources changed at once", keys, func(ctx context.Context) ([]time.Duration, error) {
+		return b.restartApps(ctx, keys...)
+	}}
+}
+
+// runSeries runs experiments with one process, and returns their outcomes by name.
+func (b *bench) runSeries(ctx context.Context, series string, steps ...seriesStep) (map[string]outcome, error) {
+	outcomes := map[string]outcome{}
+	for _, step := range steps {
+		if err := awaitInterval(ctx, b, step.keys); err != nil {
+			return nil, err
 		}
-		got, err := b.record(ctx, "defaults/"+e.name, e.run)
+		got, err := b.record(ctx, series+"/"+step.name, step.run)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		name := "defaults: " + fmt.Sprintf(e.title, len(e.keys))
+		outcomes[step.name] = got
+		name := series + ": " + fmt.Sprintf(step.title, len(step.keys))
 		b.report.addLatencies(name, got.Latencies)
-		if atOnce := e.name != "change"; atOnce {
+		if atOnce := step.name != "change"; atOnce {
 			b.report.add(name, lastReadyRow, got.lastReady.Seconds(), "s")
 		}
 		b.report.add(name, "requests per restart", got.RequestsPerRestart, "")
 		b.report.add(name, "CPU", got.CPU.Seconds(), "s")
 	}
-	return b.reportUsage("defaults")
+	return outcomes, b.reportUsage(series)
 }
 
-// useSettings gives the policies and the release the defaults, or takes all delays away. It starts a new process.
-func (b *bench) useSettings(ctx context.Context, defaults bool) error {
-	restart := `{"quietPeriod":"0s","minInterval":"0s"}`
+// useSettings changes the policies and the release, and starts a new process.
+func (b *bench) useSettings(ctx context.Context, s settings) error {
 	namespaces := b.shape.namespaces()
-	if defaults {
-		restart = "null"
-	}
 	err := parallel(ctx, len(namespaces), func(i int) error {
-		return b.k8s.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":%s}}`, restart)
+		return b.k8s.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":%s}}`, s.restart)
 	})
 	if err != nil {
 		return err
 	}
-	if err := b.install(ctx, defaults); err != nil {
+	if err := b.install(ctx, s.limited); err != nil {
 		return err
 	}
 	_, err = b.kick.restart(ctx)

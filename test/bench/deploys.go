@@ -14,7 +14,7 @@ import (
 // deploys measures the most common work, with the defaults: a tool writes a Secret, a ConfigMap and then the Pod template. The new Pods
 // have both changes, so KICK has nothing to restart.
 func deploys(ctx context.Context, b *bench) error {
-	if err := b.useSettings(ctx, true); err != nil {
+	if err := b.useSettings(ctx, defaultSettings); err != nil {
 		return err
 	}
 	keys := b.shape.apps(0, b.shape.Burst)

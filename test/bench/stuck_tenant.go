@@ -25,7 +25,7 @@ const (
 // stuckTenant measures a change in one namespace, while the restarts of another fill the cluster's concurrency limit and cannot move. The
 // stuck workloads stay in the cluster.
 func stuckTenant(ctx context.Context, b *bench) error {
-	if err := b.useSettings(ctx, true); err != nil {
+	if err := b.useSettings(ctx, defaultSettings); err != nil {
 		return err
 	}
 	stuck, err := b.createTenantWithFullQuota(ctx)
@@ -73,7 +73,8 @@ func (b *bench) createTenantWithFullQuota(ctx context.Context) ([]client.ObjectK
 		return nil, err
 	}
 	dayLong := policy(stuckNamespace)
-	dayLong.Spec.Restart = v1alpha1.Restart{RolloutDeadline: &v1alpha1.Duration{Duration: 24 * time.Hour}}
+	// With a canary, the tenant would start one restart at a time, and never fill the limit.
+	dayLong.Spec.Restart = v1alpha1.Restart{Canary: new(int32(0)), RolloutDeadline: &v1alpha1.Duration{Duration: 24 * time.Hour}}
 	quota := &corev1.ResourceQuota{
 		ObjectMeta: metav1.ObjectMeta{Namespace: stuckNamespace, Name: "pods"},
 		Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("1")}},
