@@ -4,10 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kick-dev/kick/test/histories/runner"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/test/histories/runner"
 	"github.com/kick-dev/kick/test/histories/simulator"
 )
 

@@ -117,6 +117,7 @@ var _ = Describe("The limit on concurrent restarts", func() {
 		stuck := consumersOfOneSource(ctx, source, limit+1)
 		create(ctx, policyWith(source.Namespace, func(s *v1alpha1.KickPolicySpec) {
 			s.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 24 * time.Hour}
+			s.Restart.Canary = new(int32(0)) // So the namespace fills the limit at once.
 		}))
 		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, stuck...)
 		quotaOf(ctx, source.Namespace, corev1.ResourcePods, 1)

@@ -191,7 +191,7 @@ var _ = Describe("A deleted ledger", func() {
 			var list v1alpha1.KickLedgerList
 			Expect(k8s.List(ctx, &list, client.InNamespace(kickNamespace))).To(Succeed())
 			for i := range list.Items {
-				if list.Items[i].SourceNamespace == namespace {
+				if list.Items[i].SourceNamespace == namespace && len(list.Items[i].Records) > 0 { // Trials have a ledger of their own.
 					found = &list.Items[i]
 				}
 			}

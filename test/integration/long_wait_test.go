@@ -151,6 +151,7 @@ func waitingRequests(ctx SpecContext, namespace string, count int) (waiting, man
 	closed.Spec.Discovery.WorkloadSelector.MatchLabels = map[string]string{"gate": "closed"}
 	gateClosers[v1alpha1.ReasonOutsideSchedule](&closed.Spec)
 	open.Name = "open"
+	open.Spec.Restart.Canary = new(int32(0)) // Both workloads with OnDelete have to wait for their Pods at once.
 	open.Spec.Discovery.WorkloadSelector.MatchLabels = map[string]string{"gate": "open"}
 	create(ctx, closed, open)
 	Eventually(func() string { return ledgerVersionOrEmpty(ctx, namespace) }).WithContext(ctx).ShouldNot(BeEmpty())

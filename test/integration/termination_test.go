@@ -53,11 +53,14 @@ var _ = Describe("An old Pod that shuts down", func() {
 	It("keeps its restart from succeeding", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
-		all := []client.Object{slowToTerminate(namespace, "patient", 3600), slowToTerminate(namespace, "lost", 1)}
-		adopted(ctx, namespace, append(all, source)...)
+		otherSource := secret(newNamespace(ctx), "db", "1")
+		all := []client.Object{slowToTerminate(namespace, "patient", 3600), slowToTerminate(otherSource.Namespace, "lost", 1)}
+		adopted(ctx, namespace, source, all[0])
+		adopted(ctx, otherSource.Namespace, otherSource, all[1])
 		nextSecond()
 
 		rewrite(ctx, source, "2")
+		rewrite(ctx, otherSource, "2")
 		for _, w := range all {
 			waitForMessage(ctx, w, v1alpha1.PhaseExecuting, "shutting down")
 		}

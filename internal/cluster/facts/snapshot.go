@@ -5,11 +5,10 @@ import (
 	"maps"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/disruption"
-	"github.com/kick-dev/kick/internal/core/podsecurity"
-
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/podsecurity"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/trial"

@@ -3,12 +3,11 @@ package generator
 import (
 	"time"
 
-	"github.com/kick-dev/kick/test/histories/judge"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/judge"
 	"github.com/kick-dev/kick/test/histories/runner"
 	"github.com/kick-dev/kick/test/histories/simulator"
 )

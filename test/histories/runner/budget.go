@@ -3,11 +3,10 @@ package runner
 import (
 	"context"
 
-	"github.com/kick-dev/kick/test/histories/simulator"
-
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
 // In serves the PodDisruptionBudget of the simulator, if there is one. The budget selects all Pods and lets one be unavailable.

@@ -7,9 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/kick-dev/kick/test/histories/judge"
-
 	"github.com/kick-dev/kick/internal/core/sourceref"
+	"github.com/kick-dev/kick/test/histories/judge"
 )
 
 // Most histories have only the namespace shop. An object in another namespace has that namespace in its name, as in web.team1, so the
