@@ -187,7 +187,9 @@ func policy(namespace string) *v1alpha1.KickPolicy {
 	return &v1alpha1.KickPolicy{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: policyName},
 		Spec: v1alpha1.KickPolicySpec{
-			Restart: v1alpha1.Restart{QuietPeriod: &v1alpha1.Duration{}, MinInterval: &v1alpha1.Duration{}, CanarySoak: &v1alpha1.Duration{}},
+			Restart: v1alpha1.Restart{
+				QuietPeriod: &v1alpha1.Duration{}, MinInterval: &v1alpha1.Duration{}, CanarySoak: &v1alpha1.Duration{},
+			},
 		},
 	}
 }
