@@ -52,6 +52,8 @@ type bench struct {
 	k8s      *cluster
 	kick     *manager
 	watcher  *watcher
+	// addedNamespaces are those that a phase has added to the shape, and whose policies follow the settings.
+	addedNamespaces []string
 	// replaced is set once KICK has stopped for good and another tool restarts the workloads.
 	replaced bool
 	// launching blocks the start of KICK's container while it is locked.

@@ -12,6 +12,21 @@ const (
 	adoptionWritesOfS = 5300
 )
 
+// The targets for a deploy that needs no restart.
+const (
+	requestsPerDeploy     = 14
+	statusWritesPerDeploy = 3
+)
+
+// The targets for the default canary, compared with restart.canary: 0.
+const (
+	canaryCPURatio          = 1.5
+	canaryMemoryRatio       = 1.15
+	statusWritesPerFollower = 1
+	// canaryDelaySeconds is how much later the default canary may finish sources that have one reader each.
+	canaryDelaySeconds = 15
+)
+
 // toleratedRatio is how much more time this build may take than the one that it is compared with.
 const toleratedRatio = 1.1
 

@@ -71,6 +71,8 @@ type outcome struct {
 	Cost
 	// lastReady is the time from the change until the last new Pod was ready, if all workloads were changed at once.
 	lastReady time.Duration
+	// peakRSS is the highest resident memory since the process started, in bytes.
+	peakRSS int64
 }
 
 const lastReadyRow = "last Pod ready"
@@ -91,12 +93,15 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 		return outcome{}, err
 	}
 	after, err := b.kick.usage()
-	cost := Cost{CPU: after.CPU - before.CPU, RequestsPerRestart: float64(traffic.Total()) / float64(len(latencies))}
+	cost := Cost{
+		CPU: after.CPU - before.CPU, RequestsPerRestart: float64(traffic.Total()) / float64(len(latencies)),
+		StatusWrites: float64(traffic.of("kickrequests")) / float64(len(latencies)),
+	}
 	b.report.Traffic[name] = traffic
 	b.report.Stamps[name] = latenciesOf(latencies)
 	b.report.Costs[name] = cost
 	fmt.Fprintf(b.out, "  %s: last stamp %s, CPU %s; %s\n", name, b.report.Stamps[name].Max.Round(time.Millisecond), cost.CPU, traffic)
-	return outcome{b.report.Stamps[name], cost, b.report.Stamps[name].Max + b.watcher.readyAfterLastStamp()}, err
+	return outcome{b.report.Stamps[name], cost, b.report.Stamps[name].Max + b.watcher.readyAfterLastStamp(), after.PeakRSS}, err
 }
 
 // oneChange measures changes of Secrets with one consumer each.

@@ -27,9 +27,6 @@ var (
 	withoutDelays   = settings{restart: `{"quietPeriod":"0s","minInterval":"0s","canarySoak":"0s","canary":null}`}
 )
 
-// canaryDelaySeconds is the target for how much later the default canary may finish sources that have one reader each.
-const canaryDelaySeconds = 15
-
 // defaults repeats the three experiments with the default canary, quiet period, minimum interval and limit on restarts, and two of them
 // with restart.canary: 0. These settings delay restarts on purpose, so only the difference has a target.
 func defaults(ctx context.Context, b *bench) error {
@@ -47,11 +44,46 @@ func defaults(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
+	b.report.addCanaryCost(fmt.Sprintf("%d consumers", b.shape.Sharers), with["fan-out"], without["fan-out"])
 	later := with["burst"].lastReady - without["burst"].lastReady
 	b.report.add(fmt.Sprintf("default canary: %d sources changed at once", b.shape.Burst), "last Pod ready, after that of canary: 0",
 		later.Seconds(), "s").atMost(canaryDelaySeconds)
 	return nil
 }
+
+// readers repeats only the comparison for one source, whose number of consumers -readers sets.
+func readers(ctx context.Context, b *bench) error {
+	return b.compareCanary(ctx, "readers", fmt.Sprintf("%d consumers", b.shape.Sharers), b.fanOutStep())
+}
+
+// compareCanary runs an experiment with restart.canary: 0 and with the defaults, each time with a new process.
+func (b *bench) compareCanary(ctx context.Context, phase, consumers string, step seriesStep) error {
+	if err := b.useSettings(ctx, withoutCanary); err != nil {
+		return err
+	}
+	without, err := b.runSeries(ctx, phase+", canary: 0", step)
+	if err != nil {
+		return err
+	}
+	if err := b.useSettings(ctx, defaultSettings); err != nil {
+		return err
+	}
+	with, err := b.runSeries(ctx, phase+", defaults", step)
+	if err == nil {
+		b.report.addCanaryCost(consumers, with[step.name], without[step.name])
+	}
+	return err
+}
+
+// addCanaryCost compares the outcomes of one shared change. Each has to be the first experiment of its process, because of the memory.
+func (r *Report) addCanaryCost(consumers string, with, without outcome) {
+	name := "default canary: 1 change, " + consumers
+	r.add(name, "CPU, as a multiple of canary: 0", with.CPU.Seconds()/without.CPU.Seconds(), "").atMost(canaryCPURatio)
+	r.add(name, "peak RSS, as a multiple of canary: 0", float64(with.peakRSS)/float64(without.peakRSS), "").atMost(canaryMemoryRatio)
+	r.add(name, followerWritesRow, with.StatusWrites-without.StatusWrites, "").atMost(statusWritesPerFollower)
+}
+
+const followerWritesRow = "status writes per consumer, beyond those of canary: 0"
 
 func withDefaults(ctx context.Context, b *bench) error {
 	_, err := b.runDefaults(ctx)
@@ -61,7 +93,7 @@ func withDefaults(ctx context.Context, b *bench) error {
 func (b *bench) runDefaults(ctx context.Context) (map[string]outcome, error) {
 	single := seriesStep{"change", "1 change, 1 consumer (%d times)", b.staggered(), b.restartStaggered}
 	// Earlier phases change the first workloads in quick succession, which can double their minimum interval.
-	return b.runSeries(ctx, "defaults", single, b.fanOutStep(), b.burstStep(b.shape.Burst))
+	return b.runSeries(ctx, "defaults", b.fanOutStep(), single, b.burstStep(b.shape.Burst))
 }
 
 // seriesStep is an experiment with the workloads that it restarts.
@@ -100,6 +132,7 @@ func (b *bench) runSeries(ctx context.Context, series string, steps ...seriesSte
 			b.report.add(name, lastReadyRow, got.lastReady.Seconds(), "s")
 		}
 		b.report.add(name, "requests per restart", got.RequestsPerRestart, "")
+		b.report.add(name, "status writes per restart", got.StatusWrites, "")
 		b.report.add(name, "CPU", got.CPU.Seconds(), "s")
 	}
 	return outcomes, b.reportUsage(series)
@@ -107,7 +140,7 @@ func (b *bench) runSeries(ctx context.Context, series string, steps ...seriesSte
 
 // useSettings changes the policies and the release, and starts a new process.
 func (b *bench) useSettings(ctx context.Context, s settings) error {
-	namespaces := b.shape.namespaces()
+	namespaces := append(b.shape.namespaces(), b.addedNamespaces...)
 	err := parallel(ctx, len(namespaces), func(i int) error {
 		return b.k8s.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":%s}}`, s.restart)
 	})

@@ -17,24 +17,33 @@ func deploys(ctx context.Context, b *bench) error {
 	if err := b.useSettings(ctx, defaultSettings); err != nil {
 		return err
 	}
-	keys := b.shape.apps(0, b.shape.Burst)
-	got, err := b.record(ctx, "deploys", func(ctx context.Context) ([]time.Duration, error) { return b.deployApps(ctx, keys) })
+	var workloads []client.Object
+	for _, key := range b.shape.apps(0, b.shape.Burst) {
+		workloads = append(workloads, deployment(key))
+	}
+	return b.measureDeploys(ctx, "deploys", fmt.Sprintf("%d deploys at once", len(workloads)), workloads)
+}
+
+// measureDeploys deploys the workloads at once, and reports the cost under a name.
+func (b *bench) measureDeploys(ctx context.Context, experiment, name string, workloads []client.Object) error {
+	got, err := b.record(ctx, experiment, func(ctx context.Context) ([]time.Duration, error) { return b.deployApps(ctx, workloads) })
 	if err != nil {
 		return err
 	}
-	name := fmt.Sprintf("%d deploys at once", len(keys))
-	b.report.add(name, "restarts by KICK", float64(b.report.Traffic["deploys"].restarts()), "").atMost(0)
+	b.report.add(name, "restarts by KICK", float64(b.report.Traffic[experiment].restarts()), "").atMost(0)
 	b.report.add(name, lastReadyRow, got.lastReady.Seconds(), "s")
-	b.report.add(name, "requests per deploy", got.RequestsPerRestart, "")
+	b.report.add(name, "requests per deploy", got.RequestsPerRestart, "").atMost(requestsPerDeploy)
+	b.report.add(name, "status writes per deploy", got.StatusWrites, "").atMost(statusWritesPerDeploy)
 	b.report.add(name, "CPU", got.CPU.Seconds(), "s")
 	return nil
 }
 
 // deployApps deploys the workloads, and waits until their rollouts are complete and KICK has decided about each.
-func (b *bench) deployApps(ctx context.Context, keys []client.ObjectKey) ([]time.Duration, error) {
+func (b *bench) deployApps(ctx context.Context, workloads []client.Object) ([]time.Duration, error) {
+	keys := keysOf(workloads)
 	mark := b.bed.Audit().Mark()
 	latencies, err := b.rollouts(ctx, keys, func() (time.Time, error) {
-		return time.Now(), parallel(ctx, len(keys), func(i int) error { return b.k8s.deploy(ctx, keys[i]) })
+		return time.Now(), parallel(ctx, len(keys), func(i int) error { return b.k8s.deploy(ctx, workloads[i]) })
 	})
 	if err != nil {
 		return nil, err
@@ -47,10 +56,11 @@ func (b *bench) deployApps(ctx context.Context, keys []client.ObjectKey) ([]time
 }
 
 // deploy writes a workload's objects in the order in which Helm does.
-func (c *cluster) deploy(ctx context.Context, key client.ObjectKey) error {
+func (c *cluster) deploy(ctx context.Context, workload client.Object) error {
+	key := client.ObjectKeyFromObject(workload)
 	revision := c.revision.Add(1)
 	return errors.Join(
 		c.patch(ctx, secret(key.Namespace, key.Name, 0), `{"stringData":{"value":"%d"}}`, revision),
 		c.patch(ctx, configMap(key.Namespace, key.Name, 0), `{"data":{"value":"%d"}}`, revision),
-		c.patch(ctx, deployment(key), `{"spec":{"template":{"metadata":{"annotations":{"checksum/config":"%d"}}}}}`, revision))
+		c.patch(ctx, workload, `{"spec":{"template":{"metadata":{"annotations":{"checksum/config":"%d"}}}}}`, revision))
 }

@@ -23,6 +23,7 @@ import (
 type options struct {
 	scale       float64
 	release     int
+	readers     int
 	phases      []string
 	wide        []wideSize
 	repeat      int
@@ -55,6 +56,7 @@ func parseOptions(arguments []string) (options, error) {
 		"Give each Deployment three Pods of an ordinary size, ten old ReplicaSets and five sources.")
 	flags.IntVar(&o.release, "release-bytes", 0,
 		"How large the release records of Helm are. By default 50 KiB, divided by the scale if that is above 1.")
+	flags.IntVar(&o.readers, "readers", 0, "How many Deployments consume the shared ConfigMap. By default 300, times the scale.")
 	flags.StringVar(&o.clusters, "clusters", "",
 		"A folder that keeps loaded clusters. A run with the same shape, chart and version of Kubernetes begins with a copy.")
 	flags.BoolVar(&o.growth, "growth", false,
@@ -112,10 +114,10 @@ func (o options) check() error {
 		capacity /= ordinaryReplicas
 	}
 	switch {
-	case o.scale <= 0, o.repeat < 1, o.rounds < 1, o.sample < 1, o.idle <= 0, o.release < 0:
-		return errors.New("-scale, -repeat, -rounds, -sample, -idle and -release-bytes must be positive")
-	case scaled(o.scale).Workloads() > capacity:
-		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale", capacity)
+	case o.scale <= 0, o.repeat < 1, o.rounds < 1, o.sample < 1, o.idle <= 0, o.release < 0, o.readers < 0:
+		return errors.New("-scale, -repeat, -rounds, -sample, -idle, -readers and -release-bytes must be positive")
+	case o.shape().Workloads() > capacity:
+		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale, or fewer -readers", capacity)
 	case o.against != "" && choosesPhases:
 		return errors.New("-against has phases of its own: leave out -phases and -growth")
 	case slices.Contains(o.phases, widePhase) && len(o.phases) > 1:
@@ -124,6 +126,14 @@ func (o options) check() error {
 		return errors.New("-baseline needs -growth")
 	}
 	return nil
+}
+
+func (o options) shape() Shape {
+	shape := scaled(o.scale)
+	shape.ReleaseBytes = cmp.Or(o.release, shape.ReleaseBytes)
+	shape.Sharers = cmp.Or(o.readers, shape.Sharers)
+	shape.Ordinary = o.ordinary
+	return shape
 }
 
 // offered returns the phases that -phases chooses from.
@@ -189,9 +199,7 @@ func runPhases(ctx context.Context, o options, phases []phase, defaults bool, ou
 		return nil, fmt.Errorf("run the manager: %w", err)
 	}
 	ctrllog.SetLogger(logr.Discard())
-	shape := scaled(o.scale)
-	shape.ReleaseBytes = cmp.Or(o.release, shape.ReleaseBytes)
-	shape.Ordinary = o.ordinary
+	shape := o.shape()
 	progress := &progress{out: out, began: time.Now()}
 	defer progress.repeatEvery(progressInterval)()
 	b := &bench{options: o, shape: shape, out: progress, report: newReport(shape, strings.TrimSpace(string(version)))}

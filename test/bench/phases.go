@@ -33,8 +33,10 @@ var phases = []phase{
 	{name: "one-policy", optional: true, run: onePolicy},
 	// These phases change the settings for good.
 	{name: "defaults", run: defaults},
+	{name: "readers", optional: true, run: readers},
 	{name: "deploys", run: deploys},
 	// These phases add workloads for good.
+	{name: "slow", optional: true, run: slow},
 	{name: "leak", optional: true, run: leak},
 	{name: "stuck-tenant", run: stuckTenant},
 	// These phases stop KICK for good.

@@ -39,6 +39,8 @@ type Latencies struct {
 type Cost struct {
 	CPU                time.Duration `json:"cpu"`
 	RequestsPerRestart float64       `json:"requestsPerRestart"`
+	// StatusWrites counts the writes of a KickRequest's status, for each restart.
+	StatusWrites float64 `json:"statusWrites"`
 }
 
 // Row is one measurement against its target.

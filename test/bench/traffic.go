@@ -142,5 +142,8 @@ func (m *manager) waitForIdleTraffic(ctx context.Context, mark testbed.AuditMark
 
 // restarts counts the patches of workloads.
 func (t Traffic) restarts() int {
-	return t.sum(func(verb, resource string) bool { return verb == "patch" && resource == "deployments" })
+	return t.sum(func(verb, resource string) bool {
+		isWorkload := resource == "deployments" || resource == "statefulsets"
+		return verb == "patch" && isWorkload
+	})
 }

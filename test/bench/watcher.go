@@ -55,6 +55,7 @@ func watchCluster(ctx context.Context, config *rest.Config) (*watcher, error) {
 	}
 	for object, handler := range map[client.Object]toolscache.ResourceEventHandlerFuncs{
 		&appsv1.Deployment{}:    {AddFunc: s.workload, UpdateFunc: func(_, o any) { s.workload(o) }},
+		&appsv1.StatefulSet{}:   {AddFunc: s.workload, UpdateFunc: func(_, o any) { s.workload(o) }},
 		&appsv1.DaemonSet{}:     {AddFunc: s.workload, UpdateFunc: func(_, o any) { s.workload(o) }},
 		&v1alpha1.KickRequest{}: {AddFunc: s.request, UpdateFunc: func(_, o any) { s.request(o) }},
 	} {
