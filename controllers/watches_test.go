@@ -69,7 +69,11 @@ func TestEachEventQueuesTheKeysThatItConcerns(t *testing.T) {
 		return updated(owned, func(r *v1alpha1.KickRequest) { r.Status.Phase = phase })
 	}
 	edited := func(change func(*appsv1.Deployment)) watchEvent {
-		return updated(f.deployment("web"), func(d *appsv1.Deployment) { d.Generation++; change(d) })
+		return updated(f.deployment("web"), func(d *appsv1.Deployment) {
+			d.Generation++
+			d.Status.ObservedGeneration = d.Generation // A template that is not observed yet is queued with a delay.
+			change(d)
+		})
 	}
 	type keys struct{ sources, workloads, policies, notifications int }
 	for name, tc := range map[string]struct {

@@ -10,6 +10,8 @@ import (
 
 // The priorities of keys. If a key is added twice, the queue keeps the higher priority.
 const (
+	// High is for a canary that other workloads wait for.
+	High = -handler.LowPriority
 	// Normal is for changes and manual restarts.
 	Normal = 0
 	// Low is for the progress of rollouts, and for requests that only need to be checked again.

@@ -1,88 +1,136 @@
 package restarts
 
 import (
+	"maps"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// canaryWaiterDelay batches the status changes of a canary, because each waiting workload reads all its peers when it is reconciled.
+// canaryWaiterDelay batches the changes of a canary, because each one leads to a reconcile of every waiting workload.
 const canaryWaiterDelay = 500 * time.Millisecond
 
 // canaryWaiters tracks which workloads to enqueue when the state of a canary changes. No decision depends on it. The zero value is ready
 // for use.
 type canaryWaiters struct {
 	mu sync.Mutex
-	// awaited holds the canaries of each waiting workload. The value is nil while the workload is choosing its canaries, because any peer
-	// may then turn out to be a canary.
-	awaited map[workload.Key][]canary.Peer
-	// clusterWide holds the workloads that are choosing their canaries, and may find them in any namespace.
-	clusterWide map[workload.Key]bool
+	// awaited holds the canaries of each waiting workload.
+	awaited  map[workload.Key][]workload.Key
+	canaries map[workload.Key]*awaitedCanary
+	// changes counts the changes of all canaries, and so serves as a clock.
+	changes int
 }
 
-// expect records that a workload is about to choose its canaries.
-func (w *canaryWaiters) expect(key workload.Key, clusterWide bool) {
-	w.set(key, nil)
+type awaitedCanary struct {
+	waiters sets.Set[workload.Key]
+	// state is from the canary's last reconcile, nil if unknown. changedAt is when it last differed from the state before.
+	state     *canaryState
+	changedAt int
+}
+
+// canaryState changes whenever the followers of a workload may come to another result.
+type canaryState struct {
+	requestVersion, workloadVersion string
+	changes                         freshness.Changes
+	trials                          canary.Trials
+}
+
+// canaryOutcome is what a reconcile means for canaries and their followers. It is empty if the reconcile has ended early.
+type canaryOutcome struct {
+	awaited []workload.Key
+	state   *canaryState
+}
+
+// stateAsCanary leaves out the steps of a rollout that a trial follows. Followers read only that trial.
+func (r *reconciliation) stateAsCanary(saved *v1alpha1.KickRequest) *canaryState {
+	gathered := &r.gathering.Facts
+	state := &canaryState{requestVersion: saved.ResourceVersion, changes: gathered.Changes, trials: gathered.Trials}
+	if saved.Status.Phase != v1alpha1.PhaseExecuting || gathered.Rollout.OnDelete {
+		state.workloadVersion = r.gathering.Workload.ResourceVersion()
+	}
+	return state
+}
+
+// notifyCanariesAndFollowers ends a reconcile that began at a time of canaryWaiters.now. A canary goes ahead in the queue when it gets its
+// first follower, or it could wait behind thousands of them.
+func (c *Controller) notifyCanariesAndFollowers(key workload.Key, beganAt int, outcome canaryOutcome) {
+	newCanaries, missedChange := c.canaryWaiters.setAwaited(key, outcome.awaited, beganAt)
+	c.EnqueueWith(queue.High, 0, newCanaries...)
+	if missedChange {
+		c.EnqueueWith(queue.Normal, canaryWaiterDelay, key)
+	}
+	c.wakeFollowers(key, outcome.state)
+}
+
+// wakeFollowers enqueues the followers of a workload, unless its state is known and has not changed.
+func (c *Controller) wakeFollowers(key workload.Key, state *canaryState) {
+	c.EnqueueWith(queue.Normal, canaryWaiterDelay, c.canaryWaiters.setState(key, state)...)
+}
+
+func (w *canaryWaiters) now() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.clusterWide[key] = clusterWide
+	return w.changes
 }
 
-// set records the canaries of a workload.
-func (w *canaryWaiters) set(key workload.Key, canaries []canary.Peer) {
+// setAwaited records the canaries of a workload. It returns those that had no follower, and whether one has changed since the given time.
+func (w *canaryWaiters) setAwaited(key workload.Key, canaries []workload.Key, since int) (added []workload.Key, changed bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.awaited == nil {
-		w.awaited = map[workload.Key][]canary.Peer{}
-		w.clusterWide = map[workload.Key]bool{}
+		w.awaited = map[workload.Key][]workload.Key{}
+		w.canaries = map[workload.Key]*awaitedCanary{}
 	}
-	w.awaited[key] = canaries
-}
-
-// remove forgets the canaries of a workload and returns them.
-func (w *canaryWaiters) remove(key workload.Key) []canary.Peer {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	canaries := w.awaited[key]
-	delete(w.awaited, key)
-	return canaries
-}
-
-// waitersToEnqueue is called at the end of a workload's reconcile, and lists the workloads that may be waiting for that workload. It lists
-// none if the workload still waits for the same canaries as before, because nothing has changed for the others.
-func (w *canaryWaiters) waitersToEnqueue(key workload.Key, before []canary.Peer) []workload.Key {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	delete(w.clusterWide, key)
-	if w.awaited[key] == nil {
-		delete(w.awaited, key)
-	} else if reflect.DeepEqual(before, w.awaited[key]) {
-		return nil
-	}
-	return w.waitersOfLocked(key.ID())
-}
-
-// waitersOf lists the workloads that may be waiting for a canary.
-func (w *canaryWaiters) waitersOf(id canary.ID) []workload.Key {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.waitersOfLocked(id)
-}
-
-func (w *canaryWaiters) waitersOfLocked(id canary.ID) (waiting []workload.Key) {
-	isThisWorkload := func(c canary.Peer) bool { return c.ID == id }
-	for waiterKey, canaries := range w.awaited {
-		mayBePeer := waiterKey.Namespace == id.Namespace || w.clusterWide[waiterKey]
-		choosing := canaries == nil && mayBePeer
-		if choosing || slices.ContainsFunc(canaries, isThisWorkload) {
-			waiting = append(waiting, waiterKey)
+	for _, former := range w.awaited[key] {
+		if known := w.canaries[former]; known != nil && !slices.Contains(canaries, former) && known.waiters.Delete(key).Len() == 0 {
+			delete(w.canaries, former)
 		}
 	}
-	slices.SortFunc(waiting, func(a, b workload.Key) int { return strings.Compare(a.String(), b.String()) })
-	return waiting
+	delete(w.awaited, key)
+	for _, awaited := range canaries {
+		if w.canaries[awaited] == nil {
+			w.canaries[awaited] = &awaitedCanary{waiters: sets.New[workload.Key]()}
+			added = append(added, awaited)
+		}
+		w.canaries[awaited].waiters.Insert(key)
+		w.awaited[key] = canaries
+		changed = changed || w.canaries[awaited].changedAt > since
+	}
+	return added, changed
+}
+
+// setState records the state of a workload, nil if unknown. It returns the followers that have to decide again.
+func (w *canaryWaiters) setState(key workload.Key, state *canaryState) []workload.Key {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	known := w.canaries[key]
+	if known == nil {
+		return nil
+	}
+	if state != nil && reflect.DeepEqual(state, known.state) {
+		return nil
+	}
+	w.changes++
+	known.state = state
+	known.changedAt = w.changes
+	return slices.SortedFunc(maps.Keys(known.waiters), workload.Key.Compare)
+}
+
+// keysOfPeers leaves out the placeholder for a canary that does not exist yet.
+func keysOfPeers(peers []canary.Peer) (keys []workload.Key) {
+	for _, peer := range peers {
+		if peer.Name != "" {
+			keys = append(keys, workload.KeyOfID(peer.ID))
+		}
+	}
+	return keys
 }

@@ -86,7 +86,7 @@ func untilColumn(status *v1alpha1.KickRequestStatus, now time.Time) string {
 		return "its soak time ends"
 	}
 	if progress := status.Progress; status.Ready().Reason == v1alpha1.ReasonRollingOut && progress != nil && progress.Remaining > 0 {
-		return textutil.Plural(progress.Remaining, "old Pod is", "old Pods are") + " gone"
+		return "its old Pods are gone" // The stored count may be minutes old.
 	}
 	gate := status.Gate
 	if gate == nil {

@@ -7,8 +7,8 @@ const (
 	// requestsPerQueuedChange adds the write and the event of a wait for the concurrency limit.
 	requestsPerQueuedChange = requestsPerChange + 2
 	readsPerRestart         = 4
-	// readsPerCheck are the lists of a workload's Pods and revisions, which each new leader makes.
-	readsPerCheck     = 2
+	// readsPerCheck are the list of a workload's Pods, which each new leader makes.
+	readsPerCheck     = 1
 	adoptionWritesOfS = 5300
 )
 

@@ -127,9 +127,9 @@ var _ = Describe("The limit on concurrent restarts", func() {
 
 		rewrite(ctx, otherSource, "2")
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, other)
-		Expect(pluginOutput(ctx, "status", "-n", source.Namespace, "-o", "wide")).To(ContainSubstring("held by deployment/w"))
 		Eventually(func() string { return pluginOutput(ctx, "status", "-n", source.Namespace, "-o", "wide") }).WithContext(ctx).
-			Should(And(ContainSubstring(v1alpha1.ReasonRolloutBlocked), ContainSubstring("refuses the new Pods")))
+			Should(And(ContainSubstring(v1alpha1.ReasonRolloutBlocked), ContainSubstring("refuses the new Pods"),
+				ContainSubstring("held by deployment/w")))
 		Expect(stuck).To(ContainElement(WithTransform(func(w client.Object) string {
 			explanation := pluginOutput(ctx, "explain", "deployment/"+w.GetName(), "-n", source.Namespace)
 			return strings.Join(strings.Fields(explanation), " ") // The lines are wrapped.

@@ -19,14 +19,14 @@ import (
 )
 
 // copiesOf returns the copies of a source, for each policy of the workload that lists it in sharedSources.
-func (g *Gathering) copiesOf(ctx context.Context, name sourceref.Source, requests Requests) (found []canary.Copies, err error) {
+func (g *Gathering) copiesOf(ctx context.Context, name sourceref.Source) (found []canary.Copies, err error) {
 	for _, p := range g.Facts.Policy.Policies {
 		if !p.SharesSource(name) {
 			continue
 		}
 		copies := canary.Copies{Policy: p, Forbidden: !g.ComparesCopies}
 		if g.ComparesCopies {
-			if err := g.addCopies(ctx, &copies, name, requests); err != nil {
+			if err := g.addCopies(ctx, &copies, name); err != nil {
 				return nil, err
 			}
 		}
@@ -35,7 +35,7 @@ func (g *Gathering) copiesOf(ctx context.Context, name sourceref.Source, request
 	return found, nil
 }
 
-func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name sourceref.Source, requests Requests) error {
+func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name sourceref.Source) error {
 	var namespaces corev1.NamespaceList
 	if err := g.Resolver.Cache.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("list the namespaces: %w", err)
@@ -53,7 +53,7 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name s
 		}
 		if found.InCanaryNamespace {
 			var err error
-			found.SourceConsumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests)
+			found.SourceConsumers, err = g.consumersOfCopy(ctx, key, copies.Policy)
 			goesFirst := func(c canary.Consumer) bool { return followsOthers || c.HasCanaryLabel }
 			if err == nil && key.Namespace != g.Facts.Namespace && slices.ContainsFunc(found.Consumers, goesFirst) {
 				err = g.awaitReadOfCopy(ctx, key, found.Record)
@@ -108,14 +108,12 @@ func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record 
 }
 
 // consumersOfCopy returns the consumers that the policy p selects. A workload that only another policy selects cannot be a canary for p.
-func (g *Gathering) consumersOfCopy(
-	ctx context.Context, key source.Key, p policy.Policy, requests Requests,
-) (shared canary.SourceConsumers, err error) {
-	policies, err := g.Resolver.Policies(ctx, key.Namespace)
+func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p policy.Policy) (shared canary.SourceConsumers, err error) {
+	lookup, err := g.lookupIn(ctx, key.Namespace)
 	if err != nil {
 		return shared, err
 	}
-	shared, err = g.sharedSource(ctx, key, &peerLookup{policies, requests, map[workload.Key][]sourceref.Reference{}})
+	shared, err = g.sharedSource(ctx, key, lookup)
 	unselected := func(c canary.Consumer) bool { return !slices.Contains(c.Policy.Names(), p.Name) }
 	shared.Consumers = slices.DeleteFunc(shared.Consumers, unselected)
 	if errors.Is(err, workload.ErrWorkloadChanged) {

@@ -55,6 +55,7 @@ func reads() []read {
 		{name: ReadPodSecurity, fetch: (*Gathering).readPodSecurityLevel},
 		{name: ReadPods, fetch: (*Gathering).readPods, withoutRequest: true},
 
+		{name: ReadPods, fetch: (*Gathering).ReadSnapshot, need: assess.NeedPods, applies: func(*Gathering) bool { return false }},
 		{name: ReadLive, fetch: (*Gathering).readLive, need: assess.NeedLive},
 		{
 			name: ReadHelmRecords, fetch: (*Gathering).readHelmRecords, need: assess.NeedHelmRecords,

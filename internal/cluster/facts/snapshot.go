@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/podsecurity"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/trial"
 )
@@ -29,7 +30,7 @@ func (l *cachedPodList) validFor(version string, changes freshness.Changes) bool
 	return l != nil && l.version == version && maps.EqualFunc(l.changes, changes, time.Time.Equal)
 }
 
-// readPods adds the Pods and the revision to the facts, unless the workload is idle.
+// readPods adds the Pods and the revision to the facts, unless the workload is idle or its status may be enough.
 func (g *Gathering) readPods(ctx context.Context) error {
 	cached := g.ReconcileCache.podList
 	switch {
@@ -43,14 +44,40 @@ func (g *Gathering) readPods(ctx context.Context) error {
 		g.Facts.Snapshot = freshness.Snapshot{Pods: pods, Nodes: cached.nodes, Revision: g.ReconcileCache.revision}
 		g.reused = true
 		return nil
+	case g.followsDeploy():
+		g.Facts.PodsLeftOut = true
+		g.Facts.Snapshot = freshness.Snapshot{}
+		if !g.Workload.GenerationNotObserved() {
+			g.Facts.Revision = g.ReconcileCache.revision
+		}
+		return nil
 	default:
 		return g.ReadSnapshot(ctx)
+	}
+}
+
+// followsDeploy reports whether the workload's status may be enough for a decision: somebody else's rollout has yet to begin, or the
+// request already waits for it and old Pods are left. Package request asks for the Pods if it needs them after all.
+func (g *Gathering) followsDeploy() bool {
+	state := g.Facts.Rollout
+	if g.Request == nil || state.Complete || state.ProgressFromPods || state.OnDelete {
+		return false
+	}
+	switch stage := requeststatus.StageOf(g.Request); {
+	case stage.Executing(), stage == requeststatus.Failed, requeststatus.IsStalled(g.Request):
+		return false
+	case g.Workload.GenerationNotObserved():
+		return true
+	default:
+		knowsRevision := g.ReconcileCache.revision != nil && g.ReconcileCache.generation == g.Workload.Generation()
+		return stage == requeststatus.AwaitingRollout && knowsRevision && state.Progress.Remaining > 0
 	}
 }
 
 // ReadSnapshot lists the Pods of the workload, reads the nodes that matter, and finds its current revision.
 func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 	g.reused = false
+	g.Facts.PodsLeftOut = false
 	g.Facts.PodsListedAt = g.Now()
 	g.Facts.PodSecurity = g.podSecurityLevel
 	selection := disruption.Selection{Candidates: g.otherBudgets}
@@ -58,17 +85,22 @@ func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 		return err
 	}
 	g.noteBudgetsOfPods(selection.Names)
+	g.Facts.Pods = freshness.WithDeclaredSources(g.inspection.Pods.Evidence, g.Facts.References)
+	if g.Facts.Rollout.RestartsByEviction { // Only the Pods show the state of such a rollout, and with it the revision.
+		if err := g.readEviction(ctx); err != nil {
+			return err
+		}
+	}
+	g.observeOlderPods()
+	g.checkMounts()
 	if err := g.readRevision(ctx); err != nil {
 		return err
 	}
-	g.Facts.Pods = freshness.WithDeclaredSources(g.inspection.Pods.Evidence, g.Facts.References)
 	g.Facts.PodSummary = rollout.SummarizePods(g.inspection.Pods.OfRollout, g.Facts.Revision)
-	g.observeOlderPods()
 	g.Facts.Nodes = rollout.Nodes{}
 	if err := g.readNodes(ctx); err != nil {
 		return err
 	}
-	g.checkMounts()
 	return g.readReferenced(ctx)
 }
 
@@ -83,14 +115,17 @@ func (g *Gathering) readNodes(ctx context.Context) (err error) {
 	return err
 }
 
-// readRevision finds the current revision. The revision of a workload's generation never changes.
+// readRevision finds the current revision, unless the Pods are proof enough. The revision of a workload's generation never changes.
 func (g *Gathering) readRevision(ctx context.Context) (err error) {
 	if g.Facts.Rollout.RestartsByEviction {
-		return g.readEviction(ctx)
+		return nil
 	}
 	if g.ReconcileCache.revision == nil || g.ReconcileCache.generation != g.Workload.Generation() {
 		g.ReconcileCache.generation = g.Workload.Generation()
-		g.ReconcileCache.revision, err = g.inspection.Revision(ctx)
+		g.ReconcileCache.revision = nil
+		if g.workloadIsLive || trial.NeedsPods(&g.Facts) || assess.NeedsRevision(g.Request, &g.Facts) {
+			g.ReconcileCache.revision, err = g.inspection.Revision(ctx)
+		}
 	}
 	g.Facts.Revision = g.ReconcileCache.revision
 	return err

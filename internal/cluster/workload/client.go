@@ -83,7 +83,38 @@ func (c *Client) HasConsumers(ctx context.Context, namespace string, source sour
 
 // InNamespace returns all workloads of the namespace, from the cache.
 func (c *Client) InNamespace(ctx context.Context, namespace string) ([]*Workload, error) {
+	if index := c.localIndex[namespace]; index != nil {
+		return slices.Clone(index[""]), nil
+	}
 	return c.list(ctx, namespace, "")
+}
+
+// Only returns a client for one operation, whose lists of a namespace have only some workloads. It reads no other workload.
+func (c *Client) Only(ctx context.Context, namespace string, keys []Key) (*Client, error) {
+	var found []*Workload
+	for _, key := range keys {
+		w, err := c.GetCached(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		if w != nil {
+			found = append(found, w)
+		}
+	}
+	narrowed := *c
+	narrowed.IndexLocally = true
+	narrowed.localIndex = map[string]map[string][]*Workload{namespace: indexOf(found)}
+	return &narrowed, nil
+}
+
+func indexOf(all []*Workload) map[string][]*Workload {
+	index := map[string][]*Workload{"": all}
+	for _, w := range all {
+		for _, indexKey := range w.IndexKeys() {
+			index[indexKey] = append(index[indexKey], w)
+		}
+	}
+	return index
 }
 
 // find returns the workloads of a namespace that have an index key.
@@ -96,16 +127,10 @@ func (c *Client) find(ctx context.Context, namespace, indexKey string) ([]*Workl
 		if err != nil {
 			return nil, err
 		}
-		index := map[string][]*Workload{"": all}
-		for _, w := range all {
-			for _, indexKey := range w.IndexKeys() {
-				index[indexKey] = append(index[indexKey], w)
-			}
-		}
 		if c.localIndex == nil {
 			c.localIndex = map[string]map[string][]*Workload{}
 		}
-		c.localIndex[namespace] = index
+		c.localIndex[namespace] = indexOf(all)
 	}
 	return slices.Clone(c.localIndex[namespace][indexKey]), nil
 }

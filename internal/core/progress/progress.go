@@ -61,14 +61,26 @@ func (r *Rollout) CheckOwn(stored *v1alpha1.Progress, startedAt time.Time) Resul
 
 // CheckOther checks somebody else's rollout, which may have been stuck for days when KICK first sees it.
 func (r *Rollout) CheckOther(stored *v1alpha1.Progress, justResumed bool) Result {
-	return r.check(stored, r.Now, func() time.Time {
-		if justResumed || r.Revision.Reused { // The age of a reused revision does not show when the rollback began.
+	// The age of a reused revision does not show when the rollback began.
+	reused := r.Revision != nil && r.Revision.Reused
+	beginsNow := justResumed || reused
+	result := r.check(stored, r.Now, func() time.Time {
+		if beginsNow {
 			return r.Now
 		}
 		leavesTimeToObserve := r.Now.Add(min(minObservationTime, r.Deadline/2) - r.Deadline)
 		createdAt := timeutil.LatestNotInFuture(r.Now, r.WorkloadCreatedAt, r.Revision.CreatedAt)
 		return timeutil.LatestNotInFuture(r.Now, createdAt, r.PodSummary.ProgressedAt, leavesTimeToObserve)
 	})
+	if stored == nil || stored.Revision != "" || beginsNow || result.NeedsDiagnosis {
+		return result
+	}
+	// A deploy that KICK saw before its revision existed is likely to end soon, and the next check can estimate its progress again.
+	if storeAt := stored.MadeAt.Add(r.diagnoseAfter() / 2); r.Now.Before(storeAt) && r.Revision != nil && !r.Stalled(result.Record) {
+		result.Minor = true
+		result.RecheckAt = timeutil.Earliest(result.RecheckAt, storeAt)
+	}
+	return result
 }
 
 // LastStep adds the step that completed a rollout to the stored record, if there is one. The rollout is incomplete again if a Pod crashes

@@ -29,10 +29,7 @@ func (d decision) markLongWait(step Step) Step {
 	if status.WaitReported || status.Ready().Reason == v1alpha1.ReasonDryRun {
 		return step
 	}
-	longAt := d.now.Add(longWait)
-	if status.Waited != nil { // It is nil during the quiet period.
-		longAt = status.Waited.Since.Add(longWait)
-	}
+	longAt := d.longWaitAt(status)
 	endsLate := status.Gate != nil && requeststatus.ParseRFC3339(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
 	switch {
 	case endsLate, !d.now.Before(longAt):
@@ -41,4 +38,12 @@ func (d decision) markLongWait(step Step) Step {
 		step.ReportAt = longAt
 	}
 	return step
+}
+
+// longWaitAt is when the wait in a status becomes long.
+func (d decision) longWaitAt(status *v1alpha1.KickRequestStatus) time.Time {
+	if status.Waited == nil { // The quiet period does not count.
+		return d.now.Add(longWait)
+	}
+	return status.Waited.Since.Add(longWait)
 }

@@ -36,7 +36,7 @@ func TestAChangeLeadsToOneRestart(t *testing.T) {
 	}
 }
 
-func TestOnlyTheProgressOfASlowRolloutIsReported(t *testing.T) {
+func TestOnlyTheCountsOfAStalledRolloutAreReported(t *testing.T) {
 	f := newFixture(t)
 	f.kick()
 	f.decide()
@@ -46,6 +46,11 @@ func TestOnlyTheProgressOfASlowRolloutIsReported(t *testing.T) {
 	step := f.decide()
 	if diff := cmp.Diff(quick, f.status); diff != "" {
 		t.Errorf("progress after ten seconds is worth a write:\n%s", diff)
+	}
+	f.now = step.RecheckAt
+	step = f.decide()
+	if f.message() != "the Pods are being replaced" {
+		t.Errorf("a rollout that is only slow says %q", f.message())
 	}
 	f.now = step.RecheckAt
 	f.decide()

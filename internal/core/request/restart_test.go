@@ -45,7 +45,7 @@ func TestOnlyARestartThatNothingBlocksAsksForCostlyFacts(t *testing.T) {
 		"the Pods of a budget":  {decisionWith(underBudget), nil, assess.NeedBudgetPods},
 		"an overridden budget":  {decisionWith(underBudget, overridden), nil, assess.NeedNothing},
 	} {
-		if got := restartOf(tc.d).nextNeed(tc.block); got != tc.want {
+		if got := restartOf(tc.d).nextNeed(tc.block, canary.Assignment{}); got != tc.want {
 			t.Errorf("%s: need %d, want %d", name, got, tc.want)
 		}
 	}

@@ -43,7 +43,7 @@ func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (
 	overrides := manualPending && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
 	afterOverride := g.Facts.Policy.AfterOverride(overrides, overrides && r.request.Spec.Manual.ClusterOverride)
 	spec := gate.NewSlotSpec(r.target.Key.Namespace, g.Facts.Policy, g.Facts.Budgets.Matching, !afterOverride.RespectsBudgets())
-	return cmp.Or(usage.LimitMessage(spec, true), quoted), nil
+	return cmp.Or(usage.LimitMessageWithHolders(spec), quoted), nil
 }
 
 // holdsSlot reads the workload only if its request hints at a rollout that the request does not follow. A preview has too many workloads

@@ -44,6 +44,10 @@ type Cluster struct {
 
 	callFaults
 
+	// CachedReads counts the single objects, mostly KickRequests, that the managers have read from their caches.
+	CachedReads int
+	// RevisionLists counts their lists of ReplicaSets and ControllerRevisions.
+	RevisionLists int
 	// Writes counts KICK's writes. Events holds the reason of each of its events, and Warnings those of the type Warning.
 	Writes           int
 	Events, Warnings []string

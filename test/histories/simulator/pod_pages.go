@@ -14,8 +14,8 @@ type podPages struct {
 	rests map[string][]corev1.Pod
 	// Expired is true while the API server refuses every token.
 	Expired bool
-	// served counts the pages, and Largest is the most Pods that one had.
-	served, Largest int
+	// Served counts the pages, and Largest is the most Pods that one had.
+	Served, Largest int
 	// WideLists counts the lists that need more than one page.
 	WideLists int
 }
@@ -30,7 +30,7 @@ func (p *podPages) cut(list *corev1.PodList, wanted *client.ListOptions) error {
 			return apierrors.NewResourceExpired("the continue token is too old")
 		}
 	}
-	p.served++
+	p.Served++
 	if limit := int(wanted.Limit); limit > 0 && len(list.Items) > limit {
 		if p.rests == nil {
 			p.rests = map[string][]corev1.Pod{}
@@ -38,7 +38,7 @@ func (p *podPages) cut(list *corev1.PodList, wanted *client.ListOptions) error {
 		if wanted.Continue == "" {
 			p.WideLists++
 		}
-		list.Continue = strconv.Itoa(p.served)
+		list.Continue = strconv.Itoa(p.Served)
 		p.rests[list.Continue] = list.Items[limit:]
 		list.Items = list.Items[:limit]
 	}
