@@ -14,6 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // canaryWaiterDelay batches the changes of a canary, because each one leads to a reconcile of every waiting workload.
@@ -32,6 +33,8 @@ type canaryWaiters struct {
 
 type awaitedCanary struct {
 	waiters sets.Set[workload.Key]
+	// sources are those for whose changes it is or was awaited.
+	sources sets.Set[sourceref.Source]
 	// state is from the canary's last reconcile, nil if unknown. changedAt is when it last differed from the state before.
 	state     *canaryState
 	changedAt int
@@ -46,7 +49,7 @@ type canaryState struct {
 
 // canaryOutcome is what a reconcile means for canaries and their followers. It is empty if the reconcile has ended early.
 type canaryOutcome struct {
-	awaited []workload.Key
+	awaited []canary.Peer
 	state   *canaryState
 }
 
@@ -76,6 +79,25 @@ func (c *Controller) wakeFollowers(key workload.Key, state *canaryState) {
 	c.EnqueueWith(queue.Normal, canaryWaiterDelay, c.canaryWaiters.setState(key, state)...)
 }
 
+// wakeFollowersOfRivals follows the start of a trial. Its workload may have taken the place of the canaries that are awaited for the source.
+func (c *Controller) wakeFollowersOfRivals(namespace string, source sourceref.Source) {
+	for _, rival := range c.canaryWaiters.awaitedFor(namespace, source) {
+		c.wakeFollowers(rival, nil)
+	}
+}
+
+func (w *canaryWaiters) awaitedFor(namespace string, source sourceref.Source) (canaries []workload.Key) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for key, known := range w.canaries {
+		if key.Namespace == namespace && known.sources.Has(source) {
+			canaries = append(canaries, key)
+		}
+	}
+	slices.SortFunc(canaries, workload.Key.Compare)
+	return canaries
+}
+
 func (w *canaryWaiters) now() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -83,7 +105,12 @@ func (w *canaryWaiters) now() int {
 }
 
 // setAwaited records the canaries of a workload. It returns those that had no follower, and whether one has changed since the given time.
-func (w *canaryWaiters) setAwaited(key workload.Key, canaries []workload.Key, since int) (added []workload.Key, changed bool) {
+func (w *canaryWaiters) setAwaited(key workload.Key, peers []canary.Peer, since int) (added []workload.Key, changed bool) {
+	peers = slices.DeleteFunc(slices.Clone(peers), func(peer canary.Peer) bool { return peer.Name == "" }) // It is only a placeholder.
+	var canaries []workload.Key
+	for _, peer := range peers {
+		canaries = append(canaries, workload.KeyOfID(peer.ID))
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.awaited == nil {
@@ -96,12 +123,13 @@ func (w *canaryWaiters) setAwaited(key workload.Key, canaries []workload.Key, si
 		}
 	}
 	delete(w.awaited, key)
-	for _, awaited := range canaries {
+	for i, awaited := range canaries {
 		if w.canaries[awaited] == nil {
-			w.canaries[awaited] = &awaitedCanary{waiters: sets.New[workload.Key]()}
+			w.canaries[awaited] = &awaitedCanary{waiters: sets.New[workload.Key](), sources: sets.New[sourceref.Source]()}
 			added = append(added, awaited)
 		}
 		w.canaries[awaited].waiters.Insert(key)
+		w.canaries[awaited].sources.Insert(peers[i].AwaitedFor.Source)
 		w.awaited[key] = canaries
 		changed = changed || w.canaries[awaited].changedAt > since
 	}
@@ -123,14 +151,4 @@ func (w *canaryWaiters) setState(key workload.Key, state *canaryState) []workloa
 	known.state = state
 	known.changedAt = w.changes
 	return slices.SortedFunc(maps.Keys(known.waiters), workload.Key.Compare)
-}
-
-// keysOfPeers leaves out the placeholder for a canary that does not exist yet.
-func keysOfPeers(peers []canary.Peer) (keys []workload.Key) {
-	for _, peer := range peers {
-		if peer.Name != "" {
-			keys = append(keys, workload.KeyOfID(peer.ID))
-		}
-	}
-	return keys
 }

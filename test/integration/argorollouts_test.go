@@ -229,7 +229,7 @@ func itSkipsTheReferencedDeployment() {
 			}
 		}
 		waitForMessage(ctx, d, v1alpha1.PhaseNoLongerRequired, "discovery.kinds has to list Rollout")
-		label(ctx, referring.Rollout, v1alpha1.CanaryLabel, "true") // Nothing would complete the restart of the other Rollout.
+		Expect(k8s.Delete(ctx, plain.Rollout)).To(Succeed()) // It could become the canary, and nothing would complete its restart.
 		change(ctx, selectAllPolicy(namespace), func(p *v1alpha1.KickPolicy) { p.Spec = argoRolloutPolicy(namespace).Spec })
 		waitForPhase(ctx, v1alpha1.PhaseExecuting, referring.Rollout)
 	}, NodeTimeout(pollTimeout*3))
