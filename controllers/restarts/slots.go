@@ -72,6 +72,7 @@ func (r *reconciliation) readSlotFacts(ctx context.Context, status *v1alpha1.Kic
 	}
 	spec, err := r.Gatherer.Resolver.SlotSpecOf(ctx, target)
 	if err == nil {
+		spec = spec.WithBudgetsOf(r.limiter.slotOf(target.Key).spec)
 		spec.Unrecorded = true
 		r.limiter.countRunning(target.Key, slot.Describe(spec, status))
 	}

@@ -43,3 +43,24 @@ func TestWorkloadsUnderABudgetOfPodLabelsRestartOneAtATime(t *testing.T) {
 	s.c.Advance(time.Hour)
 	s.expectRestarts(2)
 }
+
+func TestARestartKeepsTheBudgetOfItsPodLabelsWhenItsRequestIsDeleted(t *testing.T) {
+	s := newScenario(t, v1alpha1.StatefulSet, 1)
+	s.w.ScaleTo(1)
+	s.c.HasPDB = true
+	s.c.RoleBudget = true
+	s.editPolicy(withoutCanary)
+	other := s.c.Create(v1alpha1.StatefulSet, "zone-b", simulator.WorkloadSpec{Replicas: 1}, simulator.FastTiming)
+	s.c.Advance(time.Minute)
+	s.withLeader()
+	s.c.Trace.Limit = 1
+	s.w.Timing.Startup = 5 * time.Minute
+	other.Timing.Startup = 5 * time.Minute
+	s.rotate("2")
+	s.c.Advance(time.Minute)
+	s.expectRestarts(1)
+	s.w.DeleteRequest()
+	other.DeleteRequest()
+	s.c.Advance(2 * time.Minute)
+	s.expectRestarts(1)
+}

@@ -152,8 +152,9 @@ func (t Trials) supersededBy(input Input) string {
 }
 
 // lostCanaries lists the workloads that have done badly with the content of a period, and are no longer among its consumers. The period of
-// the current content has no end. Deleting such a canary, or taking it out of a policy, clears neither its failure nor a user's decision to
-// proceed. A consumer that was deployed with the change and has passed replaces it.
+// the current content has no end. Deleting such a canary, taking it out of a policy, or pointing it at another key clears neither its
+// failure nor a user's decision to proceed.
+// A consumer that was deployed with the change and has passed replaces it.
 func (s SourceConsumers) lostCanaries(period sourcerecord.Span, input Input) (peers []Peer) {
 	ofChange := s.Trials.Where(func(trial v1alpha1.Trial) bool { return trial.Change.ChangedAt.Time.Equal(period.Since) })
 	deployed := ofChange.Where(deployedWithChange)
@@ -164,7 +165,11 @@ func (s SourceConsumers) lostCanaries(period sourcerecord.Span, input Input) (pe
 		if !period.Until.IsZero() { // A decision about later content says nothing about this content.
 			peer.Proceed = input.proceedIn(Trials{trial})
 		}
-		replacesIt := func(c Consumer) bool { return c.ID == id || deployed.By(c.ID).passedBefore(period.Until) }
+		replacesIt := func(c Consumer) bool {
+			readsOtherKeys := !c.ChangedAt.IsZero() && c.ChangedAt.Before(period.Since)
+			isStillPeer := c.ID == id && !readsOtherKeys
+			return isStillPeer || deployed.By(c.ID).passedBefore(period.Until)
+		}
 		switch {
 		case slices.ContainsFunc(s.Consumers, replacesIt):
 		case slices.ContainsFunc(peers, func(listed Peer) bool { return listed.ID == id }): // It was skipped, and has restarted later.

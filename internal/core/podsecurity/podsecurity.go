@@ -39,7 +39,9 @@ type sample struct {
 }
 
 // Matters reports whether a restart removes a Pod before its replacement exists. Any other restart loses nothing by trying.
-func Matters(state rollout.State) bool { return state.OnDelete || state.MinAvailable < state.Replicas }
+func Matters(state rollout.State) bool {
+	return state.OnDelete || state.RestartsByEviction || state.MinAvailable < state.Replicas
+}
 
 // ForNamespace returns the check for a namespace with these labels.
 func ForNamespace(labels map[string]string) Check {

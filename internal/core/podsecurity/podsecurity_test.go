@@ -50,3 +50,12 @@ func TestOnlyAViolatingPodOfTheCurrentRevisionPredictsARefusal(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartByEvictionMattersEvenIfNoPodMayBeUnavailable(t *testing.T) {
+	state := rollout.State{Replicas: 1, MinAvailable: 1}
+	surging := podsecurity.Matters(state)
+	state.RestartsByEviction = true
+	if surging || !podsecurity.Matters(state) {
+		t.Errorf("a surge matters: %t, and an eviction: %t", surging, podsecurity.Matters(state))
+	}
+}

@@ -59,8 +59,8 @@ var podsFail = []string{
 	v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked, v1alpha1.ReasonRolloutFailed, v1alpha1.ReasonRolloutDeadlineExceeded,
 }
 
-// ofOtherWorkloads names the workloads that fail with a change, unless they block as canaries. That withholds no step, because they may
-// fail for a reason of their own, and no proceed would end the objection.
+// ofOtherWorkloads names the workloads that fail with a change, unless they block as canaries. They may fail for a reason of their
+// own, so that withholds a step only while the change awaits its canary: a KickRequest shows that wait, except in a dry run.
 func ofOtherWorkloads(in Input, input gate.Input) []objection {
 	lacking := in.Explanation.RequiredResults().OfValues().Unproven().Changes()
 	names := sets.New[string]()
@@ -75,15 +75,19 @@ func ofOtherWorkloads(in Input, input gate.Input) []objection {
 		}
 	}
 	var text string
+	var wayOut advice.Steps
 	switch pod := in.otherFailingPod(lacking); {
 	case names.Delete(input.Canaries.SeenFailing...).Len() > 0:
 		text = "the new Pods of " + textutil.JoinShort(sets.List(names)) + " fail with this change, so those of this workload may too"
+		if unknown := input.Canaries.Incomplete && input.Policy.DryRun(); unknown || len(input.Canaries.WaitsFor) > 0 {
+			wayOut = advice.Say(fixValue)
+		}
 	case pod != "" && len(input.Canaries.SeenFailing) == 0:
 		text = "Pod " + pod + " of another workload fails with this change, so those of this workload may too"
 	default:
 		return nil
 	}
-	return []objection{{reason: v1alpha1.ReasonPodsCrashing, text: text}}
+	return []objection{{reason: v1alpha1.ReasonPodsCrashing, text: text, wayOut: wayOut}}
 }
 
 // otherFailingPod names a failing Pod of another workload that has one of the changes, empty for none. No request shows such a Pod unless
