@@ -199,11 +199,18 @@ func (m *matrix) inject(l *worker, call Nth, fault Fault) *worker {
 	return l
 }
 
+// maxRounds keeps KICK from taking the repetitions for a restart loop, because each changes the source right after the last restart.
+const maxRounds = 5
+
 // next returns the worker for the next repetition.
 func (m *matrix) next(l *worker) *worker {
-	if l.namespace != "" && !m.of.fresh {
+	switch {
+	case l.namespace == "", m.of.fresh:
+	case l.round < maxRounds:
 		l.round++
 		return l
+	default:
+		m.runFinalRound(l)
 	}
 	return &worker{namespace: newNamespace(m.t), round: 1}
 }

@@ -45,22 +45,23 @@ func TestWorkloadsUnderABudgetOfPodLabelsRestartOneAtATime(t *testing.T) {
 }
 
 func TestARestartKeepsTheBudgetOfItsPodLabelsWhenItsRequestIsDeleted(t *testing.T) {
-	s := newScenario(t, v1alpha1.StatefulSet, 1)
-	s.w.ScaleTo(1)
+	s := newScenario(t, v1alpha1.Deployment, 1)
 	s.c.HasPDB = true
 	s.c.RoleBudget = true
 	s.editPolicy(withoutCanary)
-	other := s.c.Create(v1alpha1.StatefulSet, "zone-b", simulator.WorkloadSpec{Replicas: 1}, simulator.FastTiming)
+	other := s.c.Create(v1alpha1.Deployment, "zone-b", simulator.WorkloadSpec{Replicas: 3}, simulator.FastTiming)
 	s.c.Advance(time.Minute)
-	s.withLeader()
-	s.c.Trace.Limit = 1
 	s.w.Timing.Startup = 5 * time.Minute
 	other.Timing.Startup = 5 * time.Minute
-	s.rotate("2")
+	var restarting *simulator.Workload
+	s.c.Trace.OnPatch = func(w *simulator.Workload) { restarting = w }
+	s.withLeader().rotate("2")
 	s.c.Advance(time.Minute)
 	s.expectRestarts(1)
-	s.w.DeleteRequest()
-	other.DeleteRequest()
-	s.c.Advance(2 * time.Minute)
+	s.c.FailOneIn = 2 // Some lists of Pods fail.
+	for range 20 {
+		restarting.DeleteRequest()
+		s.c.Advance(5 * time.Second)
+	}
 	s.expectRestarts(1)
 }
