@@ -39,6 +39,9 @@ func (c *Cluster) List(ctx context.Context, list client.ObjectList, options ...c
 		if w.IsArgoRollout() {
 			shared[rolloutHashLabel] = "any"
 		}
+		if c.RoleBudget {
+			shared[RoleLabel] = "member"
+		}
 		if !wanted.LabelSelector.Matches(shared) || wanted.Namespace != w.Key.Namespace() {
 			continue
 		}
