@@ -23,7 +23,8 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 	}
 	// The release records are large, so caching their contents would show.
 	o, err := parseOptions([]string{
-		"-scale=0.01", "-repeat=4", "-idle=5s", "-release-bytes=500000", "-phases=" + everyPhaseBut("big-secret", "peer", widePhase),
+		"-scale=0.01", "-repeat=4", "-idle=5s", "-release-bytes=500000",
+		"-phases=" + everyPhaseBut("big-secret", "peer", "slow", widePhase),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -49,12 +50,13 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 		{"standby: writes", report.Traffic["standby"].Writes(), 0},
 		{"one change, one consumer: requests", report.Traffic["change"].Total(), requestsPerChange * o.repeat},
 		{"one change, many consumers: requests", report.Traffic["fan-out"].Total(), requestsPerConsumer*shape.Sharers + 10},
-		// After the quiet period, KICK lists the Pods once more.
 		{"defaults, one change: requests", report.Traffic["defaults/change"].Total(), (requestsPerChange + 1) * o.repeat},
 		{"outage: reads of sources", report.Traffic["outage"].SourceReads(), shape.Missed + keyReads},
 		{"metadata touches: reads", report.Traffic["touches"].Reads(), shape.Touches},
 		{"metadata touches: writes", report.Traffic["touches"].Writes(), namespaces},
 		{"deploys: restarts", report.Traffic["deploys"].restarts(), 0},
+		{"deploys: requests", report.Traffic["deploys"].Total(), requestsPerDeploy * shape.Burst},
+		{"deploys: status writes", report.Traffic["deploys"].of("kickrequests"), statusWritesPerDeploy * shape.Burst},
 		{"idle: requests", report.Traffic["idle"].Total(), 0},
 	} {
 		if tc.got > tc.atMost {

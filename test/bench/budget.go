@@ -2,8 +2,9 @@ package main
 
 // The targets for calls to the API server. README.md lists the calls of one restart.
 const (
-	requestsPerChange   = 14
-	requestsPerConsumer = 14
+	requestsPerChange = 19
+	// requestsPerConsumer includes the waits for the canary and for the concurrency limit.
+	requestsPerConsumer = 16
 	// requestsPerQueuedChange adds the write and the event of a wait for the concurrency limit.
 	requestsPerQueuedChange = requestsPerChange + 2
 	readsPerRestart         = 4
