@@ -79,7 +79,7 @@ func (c *Controller) wakeFollowers(key workload.Key, state *canaryState) {
 	c.EnqueueWith(queue.Normal, canaryWaiterDelay, c.canaryWaiters.setState(key, state)...)
 }
 
-// wakeFollowersOfRivals follows the start of a trial. Its workload may have taken the place of the canaries that are awaited for the source.
+// wakeFollowersOfRivals follows the start of a trial. Its workload may have replaced the canaries that are awaited for the source.
 func (c *Controller) wakeFollowersOfRivals(namespace string, source sourceref.Source) {
 	for _, rival := range c.canaryWaiters.awaitedFor(namespace, source) {
 		c.wakeFollowers(rival, nil)

@@ -83,8 +83,8 @@ var stateFaults = map[string]func(ctx context.Context, namespace string) error{
 // After any loss of KICK's stored state, only workloads with a changed source restart.
 func TestStateIsCorruptedWhileTheManagerIsDown(t *testing.T) {
 	m := startSingleManager(t)
-	f := newFleet(t, 6)
 	for name, corrupt := range stateFaults {
+		f := newFleet(t, 6) // KICK would take the changes of all rounds for a restart loop.
 		t.Run(name, func(t *testing.T) {
 			f.check(t)
 			m.Stop()
@@ -106,8 +106,8 @@ func TestStateIsCorruptedWhileTheManagerIsDown(t *testing.T) {
 
 func TestStateIsCorruptedWhileTheManagerRuns(t *testing.T) {
 	m := startSingleManager(t)
-	f := newFleet(t, 6)
 	for name, corrupt := range stateFaults {
+		f := newFleet(t, 6) // KICK would take the changes of all rounds for a restart loop.
 		t.Run(name, func(t *testing.T) {
 			f.check(t)
 			must(t, corrupt(t.Context(), f.namespace))
