@@ -10,7 +10,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/podsecurity"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/trial"
 )
@@ -44,7 +43,7 @@ func (g *Gathering) readPods(ctx context.Context) error {
 		g.Facts.Snapshot = freshness.Snapshot{Pods: pods, Nodes: cached.nodes, Revision: g.ReconcileCache.revision}
 		g.reused = true
 		return nil
-	case g.followsDeploy():
+	case request.FollowsDeploy(g.Request, g.Facts.Rollout, !g.Workload.GenerationNotObserved(), g.knowsRevision()):
 		g.Facts.PodsLeftOut = true
 		g.Facts.Snapshot = freshness.Snapshot{}
 		if !g.Workload.GenerationNotObserved() {
@@ -56,22 +55,8 @@ func (g *Gathering) readPods(ctx context.Context) error {
 	}
 }
 
-// followsDeploy reports whether the workload's status may be enough for a decision: somebody else's rollout has yet to begin, or the
-// request already waits for it and old Pods are left. Package request asks for the Pods if it needs them after all.
-func (g *Gathering) followsDeploy() bool {
-	state := g.Facts.Rollout
-	if g.Request == nil || state.Complete || state.ProgressFromPods || state.OnDelete {
-		return false
-	}
-	switch stage := requeststatus.StageOf(g.Request); {
-	case stage.Executing(), stage == requeststatus.Failed, requeststatus.IsStalled(g.Request):
-		return false
-	case g.Workload.GenerationNotObserved():
-		return true
-	default:
-		knowsRevision := g.ReconcileCache.revision != nil && g.ReconcileCache.generation == g.Workload.Generation()
-		return stage == requeststatus.AwaitingRollout && knowsRevision && state.Progress.Remaining > 0
-	}
+func (g *Gathering) knowsRevision() bool {
+	return g.ReconcileCache.revision != nil && g.ReconcileCache.generation == g.Workload.Generation()
 }
 
 // ReadSnapshot lists the Pods of the workload, reads the nodes that matter, and finds its current revision.
@@ -120,7 +105,7 @@ func (g *Gathering) readRevision(ctx context.Context) (err error) {
 	if g.Facts.Rollout.RestartsByEviction {
 		return nil
 	}
-	if g.ReconcileCache.revision == nil || g.ReconcileCache.generation != g.Workload.Generation() {
+	if !g.knowsRevision() {
 		g.ReconcileCache.generation = g.Workload.Generation()
 		g.ReconcileCache.revision = nil
 		if g.workloadIsLive || trial.NeedsPods(&g.Facts) || assess.NeedsRevision(g.Request, &g.Facts) {

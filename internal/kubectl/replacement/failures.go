@@ -19,10 +19,11 @@ import (
 // Failures warns of the Pods that already fail with what a restart would deliver. It belongs before any advice to restart, even by KICK.
 func Failures(in Input) (warnings advice.Steps) {
 	input := in.Explanation.ReplacementInput()
-	if !namesCanary(in.Explanation.GateInput) {
-		input.Canaries.SeenFailing = nil
-	}
 	var found []objection
+	if failing := input.Canaries.SeenFailing; len(failing) > 0 && !namesCanary(in.Explanation.GateInput) {
+		text := "the canary " + textutil.JoinShort(failing) + " is failing with this change, so the Pods of this workload may too"
+		found = append(found, objection{reason: v1alpha1.ReasonCanaryFailed, text: text})
+	}
 	if pod := in.failingPod(input); pod != nil {
 		found = append(found, in.ofFailingPod(pod))
 	}
@@ -79,7 +80,8 @@ func ofOtherWorkloads(in Input, input gate.Input) []objection {
 	switch pod := in.otherFailingPod(lacking); {
 	case names.Delete(input.Canaries.SeenFailing...).Len() > 0:
 		text = "the new Pods of " + textutil.JoinShort(sets.List(names)) + " fail with this change, so those of this workload may too"
-		if unknown := input.Canaries.Incomplete && input.Policy.DryRun(); unknown || len(input.Canaries.WaitsFor) > 0 {
+		unknown := input.Canaries.Incomplete && input.Policy.DryRun()
+		if unknown || len(input.Canaries.WaitsFor) > 0 {
 			wayOut = advice.Say(fixValue)
 		}
 	case pod != "" && len(input.Canaries.SeenFailing) == 0:

@@ -83,3 +83,24 @@ func TestProceedWarnsOfACanaryThatMayBeFailingOnTheChange(t *testing.T) {
 		}
 	}
 }
+
+func TestProceedWritesToAFollowerWhileTheRequestOfADeletedCanaryIsLeft(t *testing.T) {
+	follower := plugintest.Request("web", v1alpha1.PhaseWaitingForGate)
+	follower.Status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonCanaryFailed, Canary: "deployment/canary", Trial: "trial-1"}
+	orphan := plugintest.Request("canary", v1alpha1.PhaseFailed)
+	orphan.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: "then"}
+	cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(follower, orphan).
+		WithInterceptorFuncs(interceptor.Funcs{
+			Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return nil }, // Who am I?
+		}).Build()
+	var out strings.Builder
+	if err := Proceed(t.Context(), plugintest.NewSession(cluster, time.Now(), &out, &out), workload.TargetOf(orphan), false); err != nil {
+		t.Fatal(err)
+	}
+	if err := cluster.Get(t.Context(), client.ObjectKeyFromObject(follower), follower); err != nil {
+		t.Fatal(err)
+	}
+	if decision := follower.Spec.Proceed; decision == nil || decision.Stamp != "trial-1" {
+		t.Errorf("the follower has the decision %+v after: %s", decision, &out)
+	}
+}
