@@ -70,7 +70,7 @@ func TestAPlaceInTheQueueCostsNoStatusWrite(t *testing.T) {
 func TestADeployThatNeedsNoRestartCostsLittle(t *testing.T) {
 	for _, kind := range simulator.BuiltinKinds {
 		// If the controller is late, KICK stores the wait before it knows the revision.
-		for controllerDelay, most := range map[time.Duration]int{20 * time.Millisecond: 3, 3 * time.Second: 4} {
+		for controllerDelay, most := range map[time.Duration]int{20 * time.Millisecond: 2, 3 * time.Second: 3} {
 			t.Run(fmt.Sprint(kind, "/controller after ", controllerDelay), func(t *testing.T) {
 				timing := simulator.FastTiming
 				timing.Startup = 12 * time.Second
@@ -90,7 +90,7 @@ func TestADeployThatNeedsNoRestartCostsLittle(t *testing.T) {
 				s.expectRestarts(0)
 				s.expectPhase(v1alpha1.PhaseNoLongerRequired)
 				t.Logf("%+v", spent)
-				if spent.statusWrites > most || spent.podLists > most || spent.events > 1 {
+				if spent.statusWrites > most || spent.podLists > most+1 || spent.events > 1 {
 					t.Errorf("the deploy costs %+v", spent)
 				}
 			})

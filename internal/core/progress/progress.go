@@ -46,7 +46,7 @@ type Result struct {
 // CheckOwn checks the rollout of KICK's own restart, which began at startedAt. The stored record is nil if there is none.
 func (r *Rollout) CheckOwn(stored *v1alpha1.Progress, startedAt time.Time) Result {
 	dueAt := timeutil.Latest(startedAt, r.Now.Add(-r.diagnoseAfter()/2)) // The template may have changed again just now.
-	return r.check(stored, dueAt, func() time.Time {
+	result := r.check(stored, dueAt, func() time.Time {
 		if stored != nil && !stored.MadeAt.Time.Before(startedAt) {
 			// Somebody has changed the template since the last check. After a rollback, the age of the revision does not show that.
 			return r.Now
@@ -57,6 +57,8 @@ func (r *Rollout) CheckOwn(stored *v1alpha1.Progress, startedAt time.Time) Resul
 		}
 		return began
 	})
+	result.Minor = result.Minor && r.replacedAll(stored) == r.replacedAll(result.Record) // Turnover counts from the last replacement.
+	return result
 }
 
 // CheckOther checks somebody else's rollout, which may have been stuck for days when KICK first sees it.
@@ -116,7 +118,7 @@ func (r *Rollout) check(stored *v1alpha1.Progress, dueAt time.Time, estimateLast
 		result.Record = newRecord(r.Revision.Name, counts, estimateLastProgress())
 	case r.advancedSince(stored):
 		result.Record = newRecord(r.Revision.Name, counts.Max(countsOf(stored)), r.progressTimeAfter(stored.MadeAt.Time))
-		result.Minor = r.replacedAll(stored) == r.replacedAll(result.Record) // Turnover counts from the last replacement.
+		result.Minor = true
 	}
 	result.RecheckAt = result.Record.MadeAt.Add(r.diagnoseAfter())
 	if r.Stalled(result.Record) {
