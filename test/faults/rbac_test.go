@@ -72,10 +72,12 @@ func TestAPermissionIsMissing(t *testing.T) {
 	// The Role repeats some permissions for installations with a smaller ClusterRole. Removing those from the Role has no effect.
 	all := slices.Concat(wide, slices.DeleteFunc(own, func(r permission) bool { return slices.ContainsFunc(wide, r.within) }))
 	var unused []string
+	rounds := 0
 	for i, missing := range all {
 		if !sampled(i, 6) {
 			continue
 		}
+		rounds++
 		passed := t.Run(missing.String(), func(t *testing.T) {
 			m.Stop()
 			restore := missing.revoke(t)
@@ -89,7 +91,7 @@ func TestAPermissionIsMissing(t *testing.T) {
 			restore()
 			w.check(t)
 		})
-		if !passed { // Leftovers of this subtest must not disturb the other subtests.
+		if !passed || rounds%maxRounds == 0 { // Leftovers of a failed subtest must not disturb the other subtests.
 			m.Kill()
 			w = newPermissionFixture(t, m)
 		}

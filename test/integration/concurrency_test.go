@@ -16,6 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -52,7 +53,9 @@ func expectConcurrencyLimit(ctx context.Context, limit int, all []client.Object,
 			}
 			switch status := &list.Items[i].Status; status.Phase {
 			case v1alpha1.PhaseExecuting:
-				rolling++
+				if !requeststatus.Soaking(status) { // A canary in its soak time replaces no Pod.
+					rolling++
+				}
 			case v1alpha1.PhaseSucceeded:
 				done++
 			default:

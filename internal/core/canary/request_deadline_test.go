@@ -10,7 +10,8 @@ import (
 
 func TestOnlyADefaultCanaryHasADeadlineForItsRequest(t *testing.T) {
 	changedAt := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	earlier, later := changedAt.Add(-time.Hour), changedAt.Add(time.Hour)
+	earlier := changedAt.Add(-time.Hour)
+	later := changedAt.Add(time.Hour)
 	for name, tc := range map[string]struct {
 		canaries          *int32
 		labelled          bool
