@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/policywarning"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -50,7 +51,19 @@ func (v *policyValidator[P]) ValidateCreate(ctx context.Context, created P) (adm
 	if errs := append(validatePolicy(created), v.validatePolicyCount(ctx, created)...); len(errs) > 0 {
 		return nil, invalidError(created.PolicyKind(), created.GetName(), errs)
 	}
-	return policywarning.InCluster(ctx, v.resolver, created, v.clock.Now(), requesterCanRead(ctx, v.reviews)), nil
+	return policywarning.InCluster(ctx, v.resolver, created, v.clock.Now(), v.canRead(ctx, created)), nil
+}
+
+// canRead lets the warnings name workloads only for a policy that is stored with this UID. Otherwise the requester may be a stranger.
+func (v *policyValidator[P]) canRead(ctx context.Context, checked P) policywarning.CanReadFunc {
+	stored, _ := v.resolver.ListPolicies(ctx, checked.GetNamespace())
+	isIt := func(other v1alpha1.Policy) bool {
+		return other.GetNamespace() == checked.GetNamespace() && other.GetUID() == checked.GetUID()
+	}
+	if !slices.ContainsFunc(stored, isIt) {
+		return func(workload.Key) bool { return false }
+	}
+	return requesterCanRead(ctx, v.reviews)
 }
 
 // validatePolicyCount denies a policy beyond v1alpha1.MaxPolicies. The webhook for restarts checks every policy of a namespace, so this
@@ -85,7 +98,7 @@ func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P)
 	}
 	before, _ := policy.Parse(old)
 	alreadyWarned := policywarning.SystemWorkloads(old.Terms(), before) // It may be intended, so one warning is enough.
-	warnings := policywarning.InCluster(ctx, v.resolver, updated, v.clock.Now(), requesterCanRead(ctx, v.reviews))
+	warnings := policywarning.InCluster(ctx, v.resolver, updated, v.clock.Now(), v.canRead(ctx, old))
 	warnings = slices.DeleteFunc(warnings, func(warning string) bool { return warning == alreadyWarned })
 	return append(policywarning.MayBeReverted(old, updated), warnings...), nil
 }

@@ -111,14 +111,14 @@ func (w *requestWrite) validateRestart(ctx context.Context) field.ErrorList {
 		return nil
 	}
 	requested := w.updated.Spec.Manual
-	if requested == nil || w.byKICK {
+	if len(errs) > 0 || requested == nil || w.byKICK {
 		return errs
 	}
 	manual := manualInput{
 		old: w.old.Spec.Manual, requested: *requested, writer: w.writer.Username, now: w.clock.Now(),
 		mayOverride: requested.Override && w.allowedOnRequest(ctx, verbOverride),
 	}
-	return slices.Concat(errs, validateManual(manual),
+	return slices.Concat(validateManual(manual),
 		w.validateClusterOverride(ctx, manualPath, requested.Override, requested.ClusterOverride),
 		w.validateOverrideSuspend(ctx, requested))
 }

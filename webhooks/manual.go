@@ -85,14 +85,11 @@ func validateTargetKind(target v1alpha1.TargetRef) field.ErrorList {
 
 // validateTargetUID compares the target with the UID of the workload, which is empty if the workload does not exist.
 func validateTargetUID(target v1alpha1.TargetRef, uid types.UID) field.ErrorList {
-	switch {
-	case uid == "":
-		return field.ErrorList{field.Invalid(targetPath.Child("name"), target.Name,
-			fmt.Sprintf("there is no %s with this name in the namespace", target.Kind))}
-	case uid != target.UID:
-		return field.ErrorList{field.Invalid(targetPath.Child("uid"), target.UID,
-			fmt.Sprintf("%s has a different UID: write %q", textutil.ObjectName(target.Kind, target.Name), uid))}
-	default:
+	if uid != "" && uid == target.UID {
 		return nil
 	}
+	name := textutil.ObjectName(target.Kind, target.Name) // The message says neither whether it exists, nor its UID.
+	return field.ErrorList{field.Invalid(targetPath.Child("uid"), target.UID, fmt.Sprintf(
+		"the namespace has no %s with this UID: check the name, and write what kubectl get %[1]s -o jsonpath={.metadata.uid} prints",
+		name))}
 }

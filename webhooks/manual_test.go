@@ -102,8 +102,8 @@ func TestTheTargetUIDMatchesTheWorkload(t *testing.T) {
 		want  []wantedError
 	}{
 		"the workload":         {"u-1", nil},
-		"another of its name":  {"u-2", []wantedError{{"spec.targetRef.uid", `write "u-2"`}}},
-		"no workload any more": {"", []wantedError{{"spec.targetRef.name", "no Deployment with this name"}}},
+		"another of its name":  {"u-2", []wantedError{{"spec.targetRef.uid", "has no deployment/web with this UID"}}},
+		"no workload any more": {"", []wantedError{{"spec.targetRef.uid", "has no deployment/web with this UID"}}},
 	} {
 		t.Run(name, func(t *testing.T) { expectErrors(t, validateTargetUID(target, tc.found), tc.want) })
 	}

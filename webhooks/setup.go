@@ -77,8 +77,12 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 		{registration.KickRequest, kickRequestPath, admission.WithValidator(mgr.GetScheme(), &kickRequestValidator{
 			workloads: workloads, reviews: mgr.GetClient(), clock: options.Clock, account: options.account(),
 		})},
-		{registration.Guard, guardPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: restarts, onDenied: denials.record}},
-		{registration.Redirect, redirectPath, failurePolicyHandler{checkWatches: options.CheckWatches, next: &redirector{guard: restarts}}},
+		{registration.Guard, guardPath, failurePolicyHandler{
+			checkWatches: options.CheckWatches, next: ofStoredWorkload(workloads, restarts), onDenied: denials.record,
+		}},
+		{registration.Redirect, redirectPath, failurePolicyHandler{
+			checkWatches: options.CheckWatches, next: ofStoredWorkload(workloads, &redirector{guard: restarts}),
+		}},
 		{registration.Sources, sourcesPath, &sourceStateHandler{
 			resolver: resolver, ledger: ledgerReader, health: newHealthReader(live, options),
 		}},

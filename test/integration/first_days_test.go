@@ -23,10 +23,10 @@ var _ = Describe("A team that is new to KICK", func() {
 		listing := deployment(namespace, "listing", envFromSecret("db"))
 		listing.Annotations = map[string]string{"secret.reloader.stakater.com/reload": "tls"}
 		create(ctx, secret(namespace, "db", "1"), w, listing, deployment(namespace, "other", envFromSecret("db")))
-		warning := And(ContainSubstring(`2 workloads with an annotation such as reloader.stakater.com/auto: "false"`),
-			ContainSubstring("deployment/web in"), ContainSubstring("deployment/listing in"))
+		warning := ContainSubstring(`2 workloads with an annotation such as reloader.stakater.com/auto: "false"`)
 		policy := selectAllPolicy(namespace)
-		Expect(pluginOutput(ctx, "preview", "-f", manifest(policy))).To(warning)
+		Expect(pluginOutput(ctx, "preview", "-f", manifest(policy))).To(
+			And(warning, ContainSubstring("deployment/web in"), ContainSubstring("deployment/listing in")))
 		Eventually(func() error {
 			_, err := bed.Kubectl(ctx, "apply", "--dry-run=server", "--warnings-as-errors", "-f", manifest(policy))
 			return err

@@ -72,12 +72,11 @@ var _ = Describe("A request for a manual restart", coreSpec, func() {
 		refused(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = ago(time.Hour) }, "spec.manual.requestedAt", "within 5 minutes")
 		refused(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = ago(-time.Hour) }, "spec.manual.requestedAt",
 			"within 5 minutes")
-		refused(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "another" }, "spec.targetRef.uid", string(w.UID))
+		refused(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "another" }, "spec.targetRef.uid", "jsonpath={.metadata.uid}")
 		refused(func(r *v1alpha1.KickRequest) {
 			r.Spec.TargetRef.Name = "none"
 			r.Name = "deployment-none"
-		}, "spec.targetRef.name",
-			"no Deployment")
+		}, "spec.targetRef.uid", "no deployment/none")
 
 		asked := manualRequest(w, "alice")
 		Expect(alice.Create(ctx, asked)).To(Succeed())

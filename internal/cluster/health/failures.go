@@ -193,6 +193,19 @@ func (s Summary) ForUsersOf(namespace string) Summary {
 	return kept
 }
 
+// OnlyCounted leaves out what the failures of a namespace are about.
+func (s Summary) OnlyCounted() Summary {
+	counted := Summary{Omitted: maps.Collect(maps.All(s.Omitted))}
+	for _, failure := range s.Failures {
+		if failure.Namespace == metav1.NamespaceAll {
+			counted.Failures = append(counted.Failures, failure)
+		} else {
+			counted.Omitted[failure.Namespace]++
+		}
+	}
+	return counted
+}
+
 // Publish stores a summary in KICK's namespace.
 func Publish(ctx context.Context, writer client.Writer, kickNamespace string, summary Summary, now time.Time) error {
 	text, err := json.Marshal(summary)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/registration"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
@@ -69,16 +70,40 @@ func AnswerIn(message string) (answer Answer, found bool) {
 }
 
 // Ask puts the Question about a namespace to the webhook, in a dry run. The error is nil only if the webhook has answered.
-func Ask(ctx context.Context, writer client.Writer, namespace string) (Answer, error) {
-	answer, err := send(ctx, writer, newDryRun(namespace, Question))
+// The webhook only counts the failures unless the question shows that the user can read a workload there.
+func Ask(ctx context.Context, cluster client.Client, namespace string) (Answer, error) {
+	answer, err := ask(ctx, cluster, newDryRun(namespace, Question))
+	if err != nil || answer.Omitted[namespace] == 0 {
+		return answer, err
+	}
+	readable, _ := (&workload.Client{Live: cluster}).InNamespace(ctx, namespace)
+	if len(readable) == 0 {
+		return answer, nil
+	}
+	witness, err := json.Marshal(readable[0].TargetRef())
+	if err != nil {
+		return answer, fmt.Errorf("encode the question: %w", err)
+	}
+	question := newDryRun(namespace, Question)
+	question.Annotations[registration.WitnessAnnotation] = string(witness)
+	return ask(ctx, cluster, question)
+}
+
+// WitnessOf returns the workload that the author of a question claims to have read, the zero value for none.
+func WitnessOf(question *v1alpha1.KickRequest) (witness v1alpha1.TargetRef) {
+	_ = json.Unmarshal([]byte(question.Annotations[registration.WitnessAnnotation]), &witness)
+	return witness
+}
+
+func ask(ctx context.Context, writer client.Writer, question *v1alpha1.KickRequest) (Answer, error) {
+	answer, err := send(ctx, writer, question.DeepCopy())
 	if err == nil || Unreachable(err) || lacksPermission(err) {
 		return answer, err
 	}
 	// A quota or another webhook may have refused the admitted dry run, which is just when the user needs the answer. A denial by KICK's
 	// mutating webhook comes before both.
-	toDeny := newDryRun(namespace, Question)
-	toDeny.Spec = v1alpha1.KickRequestSpec{}
-	return send(ctx, writer, toDeny)
+	question.Spec = v1alpha1.KickRequestSpec{}
+	return send(ctx, writer, question)
 }
 
 func send(ctx context.Context, writer client.Writer, question *v1alpha1.KickRequest) (Answer, error) {

@@ -36,6 +36,10 @@ const (
 	// On: KickRequest, in a dry run.
 	// Set by: The kubectl plugin.
 	SourcesAnnotation = "kick.dev/sources"
+	// WitnessAnnotation (Annotation): shows that whoever asks for KICK's failures can read a workload of the namespace. Nothing is stored.
+	// On: KickRequest, in a dry run.
+	// Set by: The kubectl plugin.
+	WitnessAnnotation = "kick.dev/witness"
 )
 
 // MatchConditions returns the match conditions of the webhook with that name. The account is the user name of KICK's own service account,
