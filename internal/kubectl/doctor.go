@@ -42,6 +42,8 @@ func newDoctor(p *plugin) *cobra.Command {
 				}
 				in.Scope = s.Namespace
 			}
+			cluster, _ := s.AtOneMoment([]string{in.Scope})
+			in.Client = cluster.Client
 			results := doctor.Run(cmd.Context(), in)
 			err = write(p.Out, format, results, func(out io.Writer) error { return doctor.WriteText(out, results) })
 			if err == nil && doctor.HasProblem(results) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kick-dev/kick/internal/cluster/moment"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -94,15 +95,18 @@ func explainSelected(ctx context.Context, s *session.Session, kinds []string, op
 		return err
 	}
 	slices.SortFunc(targets, func(a, b *workload.Workload) int { return cmp.Compare(a.Key.String(), b.Key.String()) })
-	var inspector *inspect.Inspector
+	keys := make([]workload.Key, len(targets))
+	for i, target := range targets {
+		keys[i] = target.Key
+	}
+	cluster, _ := s.AtOneMoment(moment.NamespacesOf(keys))
+	inspectors, err := inspect.NewInspectors(ctx, cluster, selected.Namespaces.Single())
+	if err != nil {
+		return err
+	}
 	reports := make([]explain.Report, len(targets))
 	for i, target := range targets {
-		if i == 0 || target.Key.Namespace != targets[i-1].Key.Namespace {
-			if inspector, err = inspect.New(ctx, s.Cluster, target.Key.Namespace); err != nil {
-				return err
-			}
-		}
-		report, err := inspector.Report(ctx, target)
+		report, err := inspectors.In(target.Key.Namespace).Report(ctx, target)
 		if err != nil {
 			return err
 		}

@@ -20,8 +20,10 @@ func warnOfOutages(
 ) (warnings []string) {
 	var down []outage.Workload
 	var problem string
-	resolver := inspect.NewResolver(s.Cluster, nil)
-	for _, namespace := range slices.Sorted(maps.Keys(lists)) {
+	namespaces := slices.Sorted(maps.Keys(lists))
+	cluster, _ := s.AtOneMoment(namespaces)
+	resolver := inspect.NewResolver(cluster, nil)
+	for _, namespace := range namespaces {
 		found, err := resolver.Outages(ctx, namespace, lists[namespace].Items)
 		for _, w := range found {
 			if concerns(w) {
@@ -34,9 +36,9 @@ func warnOfOutages(
 			problem = err.Error()
 		}
 	}
-	warnings = s.PrintNewWarnings(nil, outage.Warnings(down))
+	warnings = outage.Warnings(down)
 	if problem != "" {
-		s.PrintNewWarnings(nil, []string{"this command cannot tell whether a workload is down: " + problem})
+		warnings = append(warnings, "this command cannot tell whether a workload is down: "+problem)
 	}
-	return warnings
+	return s.PrintNewWarnings(nil, warnings)
 }

@@ -111,7 +111,12 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 		baseReport.Warnings = policywarning.FromSpec(p.Terms(), parsed, time.Now())
 		return []preview.Report{baseReport}, nil
 	}
-	installed, _ := cluster.Manager(ctx) // The inspector reports a failure.
+	cluster, _ = cluster.AtOneMoment([]string{p.GetNamespace()})
+	inspectors, err := inspect.NewInspectors(ctx, cluster, p.GetNamespace())
+	if err != nil {
+		return nil, err
+	}
+	installed, _ := cluster.Manager(ctx) // The inspectors have noted a refusal.
 	resolver := inspect.NewResolver(cluster, installed)
 	baseReport.Schedule = preview.ScheduleOf(parsed.Schedule, cluster.Now())
 	canRead := func(workload.Key) bool { return true } // The user's own permissions list the workloads.
@@ -127,7 +132,7 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 		report := baseReport
 		report.Namespace = namespace
 		report.Continued = len(reports) > 0
-		if err := previewWorkloads(ctx, cluster, p, forecast, &report); err != nil {
+		if err := previewWorkloads(ctx, inspectors.In(namespace), p, forecast, &report); err != nil {
 			return nil, err
 		}
 		if !parsed.Cluster || len(report.Workloads)+len(report.Released) > 0 {
@@ -175,13 +180,9 @@ func affectedNamespaces(ctx context.Context, resolver *facts.Resolver, p v1alpha
 
 // previewWorkloads checks the workloads as if the policy were stored.
 func previewWorkloads(
-	ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy, forecast *canary.Forecast, report *preview.Report,
+	ctx context.Context, inspector *inspect.Inspector, p v1alpha1.Policy, forecast *canary.Forecast, report *preview.Report,
 ) error {
 	name := forecast.Policy.Name
-	inspector, err := inspect.New(ctx, cluster, report.Namespace)
-	if err != nil {
-		return err
-	}
 	resolver := inspector.Resolver()
 	before, err := resolver.Policies(ctx, report.Namespace)
 	if err != nil {
@@ -195,12 +196,12 @@ func previewWorkloads(
 	if (policy.Effective{Policies: after}).KindForbidden(v1alpha1.Secret) && facts.Parsed(p).IncludesSourceKind(v1alpha1.Secret) {
 		report.Warnings = append(slices.Clip(report.Warnings), policy.SecretsNotFollowed+": a change of a Secret does not cause a restart")
 	}
-	workloads, err := cluster.Workloads().InNamespace(ctx, report.Namespace)
+	workloads, err := resolver.Workloads.InNamespace(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
 	slices.SortFunc(workloads, func(a, b *workload.Workload) int { return strings.Compare(a.Key.String(), b.Key.String()) })
-	claimWarnings, err := volumeClaimWarnings(ctx, cluster.Client, report.Namespace, workloads)
+	claimWarnings, err := volumeClaimWarnings(ctx, resolver.Workloads.Live, report.Namespace, workloads)
 	if err != nil {
 		return err
 	}
@@ -224,7 +225,7 @@ func previewWorkloads(
 			SparedByKey:   !forecast.Policy.ByKey && preview.ReadsOnlySomeKeys(w.References(), explanation.Sources),
 			Advice: slices.Concat(explanation.Warnings, preview.GeneratedSourceWarnings(explanation.Sources),
 				preview.ReloadSidecarWarnings(w, explanation.Sources),
-				preview.ExternalRestartWarnings(w, before, after, cluster.Now())),
+				preview.ExternalRestartWarnings(w, before, after, explanation.Now)),
 		})
 		if conflict := w.Manifest().Conflict(); conflict.Cause != "" {
 			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", w.Key.ID().String(), conflict))

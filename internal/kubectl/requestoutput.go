@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/moment"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -76,9 +77,10 @@ func writeRequestsOf(ctx context.Context, s *session.Session, format string, key
 		return nil
 	}
 	var requests []v1alpha1.KickRequest
+	cluster, _ := s.AtOneMoment(moment.NamespacesOf(keys))
 	for _, key := range keys {
 		var r v1alpha1.KickRequest
-		switch err := s.Client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: request.Name(key.Kind, key.Name)}, &r); {
+		switch err := cluster.Client.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: request.Name(key.Kind, key.Name)}, &r); {
 		case apierrors.IsNotFound(err):
 		case err != nil:
 			return fmt.Errorf("get the KickRequest of %s: %w", key.ID(), err)

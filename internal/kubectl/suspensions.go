@@ -49,9 +49,9 @@ func warnOfSuspensions(ctx context.Context, s *session.Session, in connection.Na
 
 // policiesIn lists the readable policies of each namespace, so it repeats the cluster policies.
 func policiesIn(ctx context.Context, s *session.Session, in connection.Namespaces) (policies []v1alpha1.Policy) {
-	namespaces, _ := s.Resolve(ctx, in) // The list of KickRequests reports this error.
+	cluster, namespaces, _ := s.ResolveAtOneMoment(ctx, in) // The list of KickRequests reports this error.
 	for _, namespace := range namespaces {
-		listed, _ := inspect.NewResolver(s.Cluster, nil).ListPolicies(ctx, namespace)
+		listed, _ := inspect.NewResolver(cluster, nil).ListPolicies(ctx, namespace)
 		policies = append(policies, listed...)
 	}
 	return policies

@@ -24,7 +24,7 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 	// The release records are large, so caching their contents would show.
 	o, err := parseOptions([]string{
 		"-scale=0.01", "-repeat=4", "-idle=5s", "-release-bytes=500000",
-		"-phases=" + everyPhaseBut("big-secret", "peer", "slow", widePhase),
+		"-phases=" + everyPhaseBut("big-secret", "commands", "peer", "slow", widePhase),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -21,22 +21,24 @@ import (
 
 // options holds the command line's settings.
 type options struct {
-	scale       float64
-	release     int
-	readers     int
-	phases      []string
-	wide        []wideSize
-	repeat      int
-	rounds      int
-	idle        time.Duration
-	json        string
-	keep        bool
-	growth      bool
-	ordinary    bool
-	sample      int
-	helm        []string
-	peer        string
-	environment map[string]string
+	scale   float64
+	release int
+	readers int
+	// fleet and fleetNamespaces are the size of the phase commands.
+	fleet, fleetNamespaces int
+	phases                 []string
+	wide                   []wideSize
+	repeat                 int
+	rounds                 int
+	idle                   time.Duration
+	json                   string
+	keep                   bool
+	growth                 bool
+	ordinary               bool
+	sample                 int
+	helm                   []string
+	peer                   string
+	environment            map[string]string
 
 	// These are paths, absolute or relative to the working folder.
 	manager  string
@@ -56,6 +58,8 @@ func parseOptions(arguments []string) (options, error) {
 		"Give each Deployment three Pods of an ordinary size, ten old ReplicaSets and five sources.")
 	flags.IntVar(&o.release, "release-bytes", 0,
 		"How large the release records of Helm are. By default 50 KiB, divided by the scale if that is above 1.")
+	flags.IntVar(&o.fleet, "fleet", defaultFleet, "How many workloads the phase commands adds.")
+	flags.IntVar(&o.fleetNamespaces, "fleet-namespaces", 1, "How many namespaces those workloads are in.")
 	flags.IntVar(&o.readers, "readers", 0, "How many Deployments consume the shared ConfigMap. By default 300, times the scale.")
 	flags.StringVar(&o.clusters, "clusters", "",
 		"A folder that keeps loaded clusters. A run with the same shape, chart and version of Kubernetes begins with a copy.")
@@ -114,6 +118,8 @@ func (o options) check() error {
 		capacity /= ordinaryReplicas
 	}
 	switch {
+	case o.fleetNamespaces < 1, o.fleet < o.fleetNamespaces:
+		return errors.New("-fleet-namespaces must be at least 1, and at most -fleet")
 	case o.scale <= 0, o.repeat < 1, o.rounds < 1, o.sample < 1, o.idle <= 0, o.release < 0, o.readers < 0:
 		return errors.New("-scale, -repeat, -rounds, -sample, -idle, -readers and -release-bytes must be positive")
 	case o.shape().Workloads() > capacity:

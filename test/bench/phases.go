@@ -37,6 +37,7 @@ var phases = []phase{
 	{name: "deploys", run: deploys},
 	// These phases add workloads for good.
 	{name: "slow", optional: true, run: slow},
+	{name: "commands", optional: true, run: commands},
 	{name: "leak", optional: true, run: leak},
 	{name: "stuck-tenant", run: stuckTenant},
 	// These phases stop KICK for good.

@@ -66,11 +66,15 @@ func measureScan(ctx context.Context, b *bench, flags ...string) (cost scanCost,
 		}
 		cost.peak = max(cost.peak, resident)
 	}
-	requests, err := b.bed.Audit().Count(testbed.AuditFilter{From: mark, Match: func(event testbed.AuditEvent) bool {
-		return strings.HasPrefix(event.UserAgent, "kubectl-kick")
-	}})
+	requests, err := b.pluginRequests(mark)
 	cost.requests = float64(requests) / runs
 	return cost, err
+}
+
+func (b *bench) pluginRequests(since testbed.AuditMark) (int, error) {
+	return b.bed.Audit().Count(testbed.AuditFilter{From: since, Match: func(event testbed.AuditEvent) bool {
+		return strings.HasPrefix(event.UserAgent, "kubectl-kick")
+	}})
 }
 
 // runForPeak runs a command and returns its peak memory. It polls, because the kernel's figure at the exit includes the peak of the parent.

@@ -15,7 +15,7 @@ func (s *scenario) expectOutput(command string, phrases ...string) {
 	}
 }
 
-// expectFromWait is expectOutput for the first seconds of a strict wait.
+// expectFromWait is expectOutput for the first seconds of a wait.
 func (s *scenario) expectFromWait(form runner.WaitCommand, phrases ...string) {
 	s.Helper()
 	for _, editor := range []bool{false, true} {

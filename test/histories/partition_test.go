@@ -19,7 +19,7 @@ func TestTheEndOfARequestProvesNothingBelowAPartition(t *testing.T) {
 	s.c.Write(simulator.DB, map[string]string{"a": simulator.ContentMark + "-2"})
 	s.c.Advance(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
-	s.expectStrictWait(time.Time{}, "partition")
+	s.expectWaitSince(time.Time{}, "partition")
 }
 
 // restartedAbovePartition returns a StatefulSet whose restart has finished, and has left the first Pod stale.

@@ -113,9 +113,9 @@ var _ = Describe("A partitioned StatefulSet", func() {
 		first := stampOf(ctx, w)
 		Expect(stamps()).To(Equal(map[string]string{"web-0": "", "web-1": "", "web-2": first}))
 		expectRestarts(ctx, 1, w)
-		Expect(pluginOutput(ctx, "wait", "sts/web", "-n", namespace)).
+		Expect(pluginOutput(ctx, "wait", "sts/web", "-n", namespace, "--strict=false")).
 			To(Equal("statefulset/web: the restart is complete and every Pod above the partition is up to date\n"))
-		Expect(waitFails(ctx, w, "--strict")).To(ContainSubstring("KICK does not restart the Pods below the partition"))
+		Expect(waitFails(ctx, w)).To(ContainSubstring("KICK does not restart the Pods below the partition"))
 
 		change(ctx, w, func(s *appsv1.StatefulSet) { s.Spec.UpdateStrategy.RollingUpdate.Partition = ptr.To[int32](0) })
 		waitForRollouts(ctx, w)

@@ -4,7 +4,6 @@ package integration
 
 import (
 	"encoding/json"
-	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -35,11 +34,7 @@ var _ = Describe("The flags of kubectl", func() {
 		Expect(run("timeline", "secret/db")).To(ContainSubstring("deployment/web"))
 		Expect(requests("restart", "deployment/web", "--dry-run", "--reason", "test")).To(ConsistOf(HaveField("Spec.Manual.Reason", "test")))
 		Expect(requests("restart", "deployment/web", "--wait")).To(succeeded)
-		for flags, warns := range map[string]bool{"--timeout=5m": true, "--timeout=0": true, "--timeout=5m --wait": false, "": false} {
-			_, stderr, err := kick(ctx, strings.Fields("restart deployment/web --dry-run -n "+namespace+" "+flags)...)
-			Expect(err).NotTo(HaveOccurred(), stderr)
-			Expect(strings.Contains(stderr, "add --wait")).To(Equal(warns), "%q: %s", flags, stderr)
-		}
+		Expect(requests("restart", "deployment/web", "--timeout=0")).To(succeeded)
 
 		diagnosis, log, _ := kick(ctx, "doctor", "-n", namespace, "-v=6")
 		Expect(diagnosis).To(ContainSubstring("no restart in namespace " + namespace + " needs your attention"))

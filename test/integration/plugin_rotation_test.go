@@ -151,7 +151,7 @@ var _ = Describe("A rotation that goes wrong", func() {
 		Expect(pluginFails(ctx, wait...)).To(ContainSubstring("the key user of secret/db"))
 	}, NodeTimeout(pollTimeout*2))
 
-	It("fails at a further write if no policy lets KICK compare the contents, and gives no strict success", func(ctx SpecContext) {
+	It("fails at a further write if no policy lets KICK compare the contents, and gives no success", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "old")
 		web := deployment(namespace, "web", envFromSecret("db"))
@@ -167,7 +167,6 @@ var _ = Describe("A rotation that goes wrong", func() {
 		nextSecond()
 		deletePods(ctx, web)
 		Expect(pluginFails(ctx, arguments...)).To(And(ContainSubstring("a rollback cannot be ruled out"), ContainSubstring("--expect")))
-		Expect(pluginOutput(ctx, append(arguments, "--strict=false")...)).To(ContainSubstring("a rollback cannot be ruled out"))
 	}, NodeTimeout(pollTimeout*2))
 
 	It("is not verified if KICK has seen the new value, and not the write after it", func(ctx SpecContext) {
@@ -250,7 +249,7 @@ var _ = Describe("A rotation that goes wrong", func() {
 		startPlugin(ctx, "wait", "deployment/web", "-n", source.Namespace).prints(ctx, pod.Name)
 	}, NodeTimeout(pollTimeout*2))
 
-	It("does not end a strict wait while the only Pod has the new value and is not ready", func(ctx SpecContext) {
+	It("does not end a wait while the only Pod has the new value and is not ready", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "old")
 		store := statefulSet(namespace, "store", envFromSecret("db"), unready)

@@ -321,8 +321,8 @@ var _ = Describe("kubectl kick wait for a source", func() {
 			forwarder().ServeHTTP(w, r)
 		}))
 		defer server.Close()
-		Expect(pluginOutput(ctx, "wait", "secret/db", "-n", namespace, "--kubeconfig", os.DevNull, "--server", server.URL)).
-			To(ContainSubstring("nothing to wait for"))
+		Expect(pluginFails(ctx, "wait", "secret/db", "-n", namespace, "--kubeconfig", os.DevNull, "--server", server.URL)).
+			To(ContainSubstring("no Pod was checked"))
 	}, NodeTimeout(pollTimeout))
 
 	It("counts what a Job declares, and takes no empty scan for a success", func(ctx SpecContext) {
@@ -344,7 +344,11 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		third := newNamespace(ctx)
 		name := "copy-of-" + first
 		copies := []client.Object{secret(first, name, "1"), secret(second, name, "1"), secret(third, name, "1")}
-		create(ctx, copies...)
+		for _, source := range copies {
+			parked := deployment(source.GetNamespace(), "parked", envFromSecret(name))
+			parked.Spec.Replicas = new(int32(0))
+			adopted(ctx, source.GetNamespace(), source, parked)
+		}
 		nextSecond()
 		wait := []string{"wait", "secret/" + name, "-A", "--changed-since", time.Now().Format(time.RFC3339), "--timeout"}
 		rewrite(ctx, copies[0], "2")

@@ -101,7 +101,7 @@ var _ = Describe("An immutable source that is recreated", func() {
 		create(ctx, secret(namespace, "db", "2"))
 		const advice = "create it under a new name"
 		waitForMessage(ctx, w, v1alpha1.PhaseSucceeded, advice)
-		Expect(pluginOutput(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("have every"))))
+		Expect(pluginFails(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("have every"))))
 		Eventually(func(g Gomega) []eventsv1.Event {
 			var list eventsv1.EventList
 			g.Expect(k8s.List(ctx, &list, client.InNamespace(namespace))).To(Succeed())
@@ -121,7 +121,7 @@ var _ = Describe("An immutable source that is recreated", func() {
 		const advice = "create it under a new name"
 		waitForMessage(ctx, w, v1alpha1.PhaseSucceeded, advice)
 		Expect(k8s.Delete(ctx, secret(namespace, "db", "2"))).To(Succeed())
-		Expect(pluginOutput(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("have every"))))
+		Expect(pluginFails(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("have every"))))
 	}, NodeTimeout(pollTimeout*2))
 })
 

@@ -102,7 +102,7 @@ var _ = Describe("The advice of a rotation", func() {
 		Expect(p.wait(ctx).blockOn(ctx, "under a new name", "in the Pod template")).To(noneMention("replace the value there"))
 	}, NodeTimeout(pollTimeout))
 
-	DescribeTable("says that --strict would wait for a Pod that is still starting", func(ctx SpecContext, strategy appsv1.StatefulSetUpdateStrategyType) {
+	DescribeTable("waits for a Pod that is still starting", func(ctx SpecContext, strategy appsv1.StatefulSetUpdateStrategyType) {
 		source := secret(newNamespace(ctx), "db", "1")
 		set := statefulSet(source.Namespace, "db", envFromSecret("db"), unready)
 		set.Spec.UpdateStrategy.Type = strategy
@@ -112,11 +112,10 @@ var _ = Describe("The advice of a rotation", func() {
 			expectRestarts(ctx, 1, set)
 			deletePods(ctx, set)
 		}
-		Expect(pluginOutput(ctx, "wait", "secret/db", "-n", set.Namespace)).To(ContainSubstring("--strict also waits for that"))
-		strict := startPlugin(ctx, "wait", "secret/db", "-n", set.Namespace, "--strict")
-		strict.prints(ctx, "its restart is not complete")
+		waiting := startPlugin(ctx, "wait", "secret/db", "-n", set.Namespace)
+		waiting.prints(ctx, "its restart is not complete")
 		finishRollouts(ctx, set)
-		strict.exits(ctx, 0)
+		waiting.exits(ctx, 0)
 	},
 		Entry(nil, appsv1.RollingUpdateStatefulSetStrategyType, NodeTimeout(pollTimeout)),
 		Entry(nil, appsv1.OnDeleteStatefulSetStrategyType, NodeTimeout(pollTimeout)))

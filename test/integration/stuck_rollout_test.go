@@ -147,9 +147,9 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		Expect(ready.Message).To(ContainSubstring("not ready (" + added[0].Name + ")"))
 		pipeline := bindUserRole(ctx, namespace, "pipeline", "kick-restart") // It may not read nodes.
 		for _, user := range [][]string{nil, pipeline} {
-			wait := slices.Concat([]string{"wait", "ds/log", "-n", namespace}, user)
+			wait := slices.Concat([]string{"wait", "ds/log", "-n", namespace, "--strict=false"}, user)
 			Expect(pluginOutput(ctx, wait...)).To(HaveSuffix("daemonset/log: " + ready.Message + "\n"))
-			Expect(waitFails(ctx, w, append(user, "--strict")...)).To(ContainSubstring(ready.Message))
+			Expect(waitFails(ctx, w, user...)).To(ContainSubstring(ready.Message))
 		}
 		rewrite(ctx, source, "3")
 		stampedAgain(ctx, w, first)

@@ -71,8 +71,8 @@ var _ = Describe("KICK without Secrets", func() {
 			out, notes, err := kick(ctx, append([]string{"status"}, in...)...)
 			Expect(out+notes, err).To(ContainSubstring(notFollowed))
 		}
-		Expect(pluginOutput(ctx, "wait", "deployment/both", "-n", namespace)).To(ContainSubstring("cannot verify secret/db")) // Its Pod is newer.
-		scanned, _, _ := kick(ctx, "scan", "-n", namespace)                                                                   // It fails, because it finds an old Pod.
+		Expect(pluginOutput(ctx, "wait", "deployment/both", "-n", namespace, "--strict=false")).To(ContainSubstring("cannot verify secret/db"))
+		scanned, _, _ := kick(ctx, "scan", "-n", namespace) // It fails, because it finds an old Pod.
 		Expect(scanned).To(And(ContainSubstring("kubectl kick restart deployment/only"), ContainSubstring(notFollowed)))
 		Expect(pluginOutput(ctx, "preview", "-f", manifest(selectAllPolicy(namespace)))).To(ContainSubstring("Warning: " + notFollowed))
 		examined, _, _ := kick(ctx, "doctor") // Other specs leave problems behind.

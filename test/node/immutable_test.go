@@ -37,10 +37,8 @@ var _ = Describe("An immutable source that is recreated", func() {
 		Expect(s.awaitRequest(web, haveEnded()).Ready().Message).To(exception)
 		Expect(s.revisions(web)).To(Equal(1 + restarts))
 		out, err := s.kick("wait", "deployment/web", "--timeout", pollTimeout.String())
-		if err != nil {
-			out += err.Error()
-		}
-		Expect(out).To(exception)
+		Expect(err).To(HaveOccurred(), out)
+		Expect(out + err.Error()).To(exception)
 	}
 
 	It("leads to one restart, and to a warning that KICK cannot verify it", func(ctx SpecContext) {

@@ -68,7 +68,7 @@ var _ = Describe("A change that is reverted", func() {
 		s.awaitRequest(web, beDecided())
 
 		s.patch(s.policy, `{"spec": {"suspend": false}}`)
-		out, err := s.kick("wait", "deployment/web", "--strict", "--timeout", pollTimeout.String())
+		out, err := s.kick("wait", "deployment/web", "--timeout", pollTimeout.String())
 		Expect(err).NotTo(HaveOccurred(), out)
 		s.awaitOneRestart(web, "first", "temporary", "first")
 	})

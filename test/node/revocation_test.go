@@ -61,7 +61,7 @@ var _ = Describe("A password", func() {
 
 		Expect(k8s.Delete(ctx, export, client.PropagationPolicy(metav1.DeletePropagationBackground))).To(Succeed())
 		Expect(node.Client(ctx, node.Binaries().Kubectl, "rollout", "restart", "deployment/legacy", "-n", s.namespace)).Error().To(Succeed())
-		Expect(s.kick("wait", "secret/"+sourceName, "--strict", "--timeout", "3m")).To(ContainSubstring("has an old value (4 Pods checked)"))
+		Expect(s.kick("wait", "secret/"+sourceName, "--timeout", "3m")).To(ContainSubstring("has an old value (4 Pods checked)"))
 		Expect(usersOfOldPassword()).To(BeEmpty())
 	})
 
@@ -77,7 +77,7 @@ var _ = Describe("A password", func() {
 		restarted := HaveField("Status.ContainerStatuses", ConsistOf(HaveField("RestartCount", Not(BeZero()))))
 		s.eventually(func(g Gomega) { g.Expect(s.pods(g, web)).To(ConsistOf(restarted)) })
 
-		wait := node.ClientCommand(ctx, releasedPlugin(), "wait", "secret/"+sourceName, "--strict", "-n", s.namespace, "--timeout", "10m")
+		wait := node.ClientCommand(ctx, releasedPlugin(), "wait", "secret/"+sourceName, "-n", s.namespace, "--timeout", "10m")
 		_, stderr, err := pluginwait.Interrupt(wait, "ready for less than a minute after a container restart")
 		Expect(err).NotTo(HaveOccurred())
 		Expect(stderr).To(ContainSubstring("deployment/web has no available Pod"))

@@ -30,7 +30,7 @@ func TestAnExportedRecordShowsARollbackAndNoDigest(t *testing.T) {
 			next, _ := sourcerecord.Observe(record, state, state.LastWrite)
 			record = &next
 		}
-		snapshot := &Snapshot{records: map[source.Key]sourcerecord.Record{}}
+		snapshot := newSnapshot()
 		snapshot.add(&v1alpha1.KickLedger{SourceNamespace: "shop", Records: []v1alpha1.SourceRecord{encode(key.Source, *record)}})
 		text, err := json.Marshal(snapshot.Export(key))
 		if err != nil || strings.Contains(string(text), "digest-") || strings.Contains(string(text), base64.StdEncoding.EncodeToString([]byte("digest"))) {

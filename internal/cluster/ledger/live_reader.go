@@ -9,9 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
-	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // LiveReader reads the stored ledger for the webhooks. The webhooks also run on replicas that are not the leader, and these have no Store.
@@ -34,7 +32,7 @@ func (r LiveReader) Snapshot(ctx context.Context, namespace string) (*Snapshot, 
 	if err := r.Live.List(ctx, &names, client.InNamespace(r.Namespace)); err != nil {
 		return nil, fmt.Errorf("list the ledgers: %w", err)
 	}
-	snapshot := &Snapshot{records: map[source.Key]sourcerecord.Record{}}
+	snapshot := newSnapshot()
 	for _, named := range names.Items {
 		if prefix, _, _ := strings.Cut(named.Name, "."); prefix != namespace {
 			continue

@@ -4,27 +4,30 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/kick-dev/kick/internal/core/canary"
-
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 )
 
 // Snapshot is a read-only copy of the ledger. It holds change times and key names but no digests, so its readers cannot leak any.
 type Snapshot struct {
 	records map[source.Key]sourcerecord.Record
-	trials  canary.Trials
+	trials  map[string]canary.Trials
 	ledgers int
 	pending int
+}
+
+func newSnapshot() *Snapshot {
+	return &Snapshot{records: map[source.Key]sourcerecord.Record{}, trials: map[string]canary.Trials{}}
 }
 
 // Read takes a snapshot of the records of a source namespace, or of all if that is empty. It needs only the permission to
 // list ledgers in KICK's own namespace.
 func Read(ctx context.Context, reader client.Reader, kickNamespace, sourceNamespace string) (*Snapshot, error) {
-	snapshot := &Snapshot{records: map[source.Key]sourcerecord.Record{}}
+	snapshot := newSnapshot()
 	err := eachLedger(ctx, reader, kickNamespace, func(object *v1alpha1.KickLedger) {
 		if sourceNamespace == "" || object.SourceNamespace == sourceNamespace {
 			snapshot.add(object)
@@ -38,7 +41,7 @@ func Read(ctx context.Context, reader client.Reader, kickNamespace, sourceNamesp
 
 func (s *Snapshot) add(object *v1alpha1.KickLedger) {
 	s.ledgers++
-	s.trials = append(s.trials, object.Trials...)
+	s.trials[object.SourceNamespace] = append(s.trials[object.SourceNamespace], object.Trials...)
 	for i := range object.Records {
 		name, record, readable := decode(&object.Records[i])
 		if !readable {
@@ -97,8 +100,8 @@ func Import(exported *v1alpha1.SourceRecord) *sourcerecord.Record {
 	return nil
 }
 
-// Trials returns the trials in a snapshot of one namespace.
-func (s *Snapshot) Trials(string) canary.Trials { return s.trials }
+// Trials returns the trials of a namespace.
+func (s *Snapshot) Trials(namespace string) canary.Trials { return s.trials[namespace] }
 
 // Ledgers is the number of ledger objects.
 func (s *Snapshot) Ledgers() int { return s.ledgers }

@@ -56,6 +56,17 @@ func (w *Workload) HasOwnStamp() bool {
 	return hasOwnFormat && !w.stampOwnedByOther
 }
 
+// OwnRestartAt returns the time in a stamp of KICK's form, zero for none. The workload may be nil.
+func (w *Workload) OwnRestartAt() time.Time {
+	if w == nil {
+		return time.Time{}
+	}
+	if at, hasOwnFormat := ParseOwnStamp(w.Stamp()); hasOwnFormat || !BuiltIn(w.Key.Kind) { // Nothing shows who wrote a Rollout's.
+		return at
+	}
+	return time.Time{}
+}
+
 // ParseOwnStamp reads only the form of KICK's stamps: a time in UTC with a fraction of a second. It reports false for other values.
 func ParseOwnStamp(value string) (time.Time, bool) {
 	at, err := time.Parse(time.RFC3339Nano, value)

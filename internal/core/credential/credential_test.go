@@ -32,7 +32,9 @@ func TestCompareNamesWhatAnEditorAdds(t *testing.T) {
 		{"\ufeffpw", "pw", Encoding},
 		{"\xff\xfep\x00w\x00\r\x00\n\x00", "pw", Encoding},
 		{"a\r\nb", "a\nb", Encoding},
-		{"pw ", "pw", Different},
+		{"pw ", "pw", FinalNewline},
+		{"pw \n", "pw", FinalNewline},
+		{"p w", "pw", Different},
 		{"pw", "pw2", Different},
 	} {
 		if got := Value(tc.file).Compare([]byte(tc.stored)); got != tc.want {

@@ -17,7 +17,7 @@ type Comparison int
 // The results of Compare.
 const (
 	Equal Comparison = iota
-	// FinalNewline: only one of the two ends with a line break.
+	// FinalNewline: the two differ only in line breaks or blanks around the value.
 	FinalNewline
 	// Encoding: the two are the same text, but one has a byte order mark, is UTF-16, or has other line breaks.
 	Encoding
@@ -29,7 +29,7 @@ func (v Value) Compare(stored []byte) Comparison {
 	switch {
 	case bytes.Equal(v, stored):
 		return Equal
-	case bytes.Equal(bytes.TrimRight(v, "\r\n"), bytes.TrimRight(stored, "\r\n")):
+	case bytes.Equal(bytes.TrimSpace(v), bytes.TrimSpace(stored)):
 		return FinalNewline
 	case bytes.Equal(plainText(v), plainText(stored)):
 		return Encoding

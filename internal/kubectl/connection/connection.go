@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/moment"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -90,6 +91,15 @@ func (c *Cluster) Impersonate(user string) (client.Client, error) {
 	config := rest.CopyConfig(c.Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: user}
 	return client.New(config, client.Options{Scheme: c.Client.Scheme(), Mapper: c.Client.RESTMapper()})
+}
+
+// AtOneMoment returns a cluster for a command that checks many workloads in some namespaces. See moment.Client.Begin.
+func (c *Cluster) AtOneMoment(namespaces []string) (_ *Cluster, begin func(namespaces []string)) {
+	reads := &moment.Client{WithWatch: c.Client, KickNamespace: c.KickNamespace}
+	reads.Begin(namespaces)
+	cluster := *c
+	cluster.Client = reads
+	return &cluster, reads.Begin
 }
 
 // Now is the current time on the API server's clock.

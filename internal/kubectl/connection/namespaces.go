@@ -100,6 +100,14 @@ func (c *Cluster) Resolve(ctx context.Context, selected Namespaces) (names []str
 	return slices.Compact(names), nil
 }
 
+// ResolveAtOneMoment is Resolve for a caller that makes the same lists in each namespace.
+func (c *Cluster) ResolveAtOneMoment(ctx context.Context, selected Namespaces) (_ *Cluster, names []string, err error) {
+	if names, err = c.Resolve(ctx, selected); len(names) > 1 {
+		c, _ = c.AtOneMoment(names)
+	}
+	return c, names, err
+}
+
 // CheckNamespace fails for a namespace that does not exist, if the user may get the namespace.
 func (c *Cluster) CheckNamespace(ctx context.Context, name string) error {
 	if name == metav1.NamespaceAll {

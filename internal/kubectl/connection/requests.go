@@ -58,7 +58,7 @@ type RequestLists map[string]*v1alpha1.KickRequestList
 
 // RequestsIn lists the requests of some namespaces. If some of them are forbidden, it returns the lists of the others with the error.
 func (c *Cluster) RequestsIn(ctx context.Context, selected Namespaces) (RequestLists, error) {
-	namespaces, err := c.Resolve(ctx, selected)
+	c, namespaces, err := c.ResolveAtOneMoment(ctx, selected)
 	if err != nil {
 		return nil, err
 	}

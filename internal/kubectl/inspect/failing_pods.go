@@ -34,20 +34,6 @@ func (i *Inspector) gatherForAdvice(ctx context.Context, target *workload.Worklo
 	return input, err
 }
 
-// UsePods spares the inspector a list. Together, the calls must pass all Pods of its namespace.
-func (i *Inspector) UsePods(pods []freshness.Pod) {
-	i.podsListed = true
-	for _, pod := range pods {
-		i.addIfFailing(pod)
-	}
-}
-
-func (i *Inspector) addIfFailing(pod freshness.Pod) {
-	if fails := pod.Failing || pod.CrashLooping(i.cluster.Now()); fails && !pod.Terminating() && pod.NodeLostAt.IsZero() {
-		i.failingPods = append(i.failingPods, pod)
-	}
-}
-
 func (i *Inspector) listFailingPods(ctx context.Context) error {
 	pages := pager.New(func(ctx context.Context, next metav1.ListOptions) (runtime.Object, error) {
 		var page corev1.PodList
@@ -55,8 +41,9 @@ func (i *Inspector) listFailingPods(ctx context.Context) error {
 		return &page, err
 	})
 	err := pages.EachListItem(ctx, metav1.ListOptions{}, func(item runtime.Object) error {
-		if pod, runs := freshness.PodOf(item.(*corev1.Pod)); runs {
-			i.addIfFailing(pod)
+		pod, runs := freshness.PodOf(item.(*corev1.Pod))
+		if fails := pod.Failing || pod.CrashLooping(i.cluster.Now()); runs && fails && !pod.Terminating() && pod.NodeLostAt.IsZero() {
+			i.failingPods = append(i.failingPods, pod)
 		}
 		return nil
 	})

@@ -32,19 +32,28 @@ func Settings(installed *installation.Manager) request.Settings {
 	return request.Settings{TTL: history.DefaultRequestTTL, OverrideUnchecked: installed.WithoutWebhooks()}
 }
 
+// Inspectors has an Inspector for each namespace of a command. They read the installation, the ledger and the other requests only once.
+type Inspectors struct {
+	cluster   *connection.Cluster
+	installed *installation.Manager
+	// ledger is nil if the user may not read it. It has the records of ledgerOf, or of all namespaces if that is empty.
+	ledger      *ledger.Snapshot
+	ledgerOf    string
+	byNamespace map[string]*Inspector
+	workloads   *workload.Client
+	others      *otherRequests
+	notes       []string
+	// OnlyPods leaves out the facts that only the gate needs, for a caller that asks whether the Pods have a change.
+	OnlyPods bool
+}
+
 // Inspector gathers the facts of the workloads of one namespace.
 type Inspector struct {
-	cluster   *connection.Cluster
+	*Inspectors
 	namespace string
-	installed *installation.Manager
-	// ledger is nil if the user may not read it.
-	ledger       *ledger.Snapshot
-	owners       *gitopsreader.Reader
-	policies     *policyReader
-	sources      *source.Snapshots
-	argoRollouts *workload.LiveArgoRollouts
-	// listedRequests holds the requests during a preview, or for ToReplace. Both check many workloads at one moment.
-	listedRequests map[workload.Key]*v1alpha1.KickRequest
+	owners    *gitopsreader.Reader
+	policies  *policyReader
+	sources   *source.Snapshots
 	// failingPods are those of the namespace, once podsListed is true.
 	failingPods []freshness.Pod
 	podsListed  bool
@@ -56,48 +65,66 @@ type Inspector struct {
 	ForbiddenReads []string
 }
 
-// New reads the installation and the ledger of a namespace.
+// New returns the inspector of a command that has one namespace.
 func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*Inspector, error) {
-	i := &Inspector{cluster: cluster, namespace: namespace, policies: &policyReader{Reader: cluster.Client}}
-	i.sources = &source.Snapshots{Live: cluster.Client}
-	i.argoRollouts = &workload.LiveArgoRollouts{Live: cluster.Client}
-	installed, err := cluster.Manager(ctx)
-	switch {
+	all, err := NewInspectors(ctx, cluster, namespace)
+	if err != nil {
+		return nil, err
+	}
+	return all.In(namespace), nil
+}
+
+// NewInspectors reads the installation, and the ledger of a namespace or of all.
+func NewInspectors(ctx context.Context, cluster *connection.Cluster, namespace string) (all *Inspectors, err error) {
+	all = &Inspectors{cluster: cluster, ledgerOf: namespace, byNamespace: map[string]*Inspector{}}
+	switch all.installed, err = cluster.Manager(ctx); {
 	case apierrors.IsForbidden(err):
-		i.note("KICK's settings: you may not list Deployments in namespace %s, so the plugin assumes the defaults", cluster.KickNamespace)
+		all.note("KICK's settings: you may not list Deployments in namespace %s, so the plugin assumes the defaults", cluster.KickNamespace)
 	case err != nil:
 		return nil, err
-	case installed == nil:
-		i.note("KICK's Deployment: not found in namespace %s; if KICK runs in another namespace, set --kick-namespace",
+	case all.installed == nil:
+		all.note("KICK's Deployment: not found in namespace %s; if KICK runs in another namespace, set --kick-namespace",
 			cluster.KickNamespace)
-	case !installed.Watches(namespace):
-		i.note("%v", installation.NotWatched(namespace))
 	}
-	i.installed = installed
-	i.policies.installed = installed
-	i.ledger, err = ledger.Read(ctx, cluster.Client, cluster.KickNamespace, namespace)
-	switch {
-	case apierrors.IsForbidden(err):
-		i.note("the ledger, which records when sources changed: you may not list kickledgers in namespace %s", cluster.KickNamespace)
-	case err != nil:
-		return nil, err
+	all.ledger = &ledger.Snapshot{}
+	if err := all.Reload(ctx); !apierrors.IsForbidden(err) {
+		return all, err
 	}
-	i.owners, err = ownerReader(cluster.Config, installed.GitOps())
-	return i, err
+	all.ledger = nil
+	all.note("the ledger, which records when sources changed: you may not list kickledgers in namespace %s", cluster.KickNamespace)
+	return all, nil
+}
+
+// Reload forgets the other workloads, and reads the ledger again if the user may read it.
+func (a *Inspectors) Reload(ctx context.Context) error {
+	a.others = nil
+	a.workloads = a.cluster.Workloads()
+	a.workloads.ArgoRollouts = &workload.LiveArgoRollouts{Live: a.cluster.Client}
+	if !a.HasLedger() {
+		return nil
+	}
+	read, err := ledger.Read(ctx, a.cluster.Client, a.cluster.KickNamespace, a.ledgerOf)
+	a.ledger = cmp.Or(read, a.ledger) // A failed read does not mean that the user lacks the permission.
+	return err
+}
+
+// In returns the inspector of a namespace.
+func (a *Inspectors) In(namespace string) *Inspector {
+	if a.byNamespace[namespace] == nil {
+		i := &Inspector{
+			Inspectors: a, namespace: namespace, policies: &policyReader{Reader: a.cluster.Client, installed: a.installed},
+			sources: &source.Snapshots{Live: a.cluster.Client}, ForbiddenReads: a.notes,
+		}
+		if !a.installed.Watches(namespace) {
+			i.ForbiddenReads = slices.Concat([]string{installation.NotWatched(namespace).Error()}, a.notes)
+		}
+		a.byNamespace[namespace] = i
+	}
+	return a.byNamespace[namespace]
 }
 
 // HasLedger reports whether the user may read the ledger.
-func (i *Inspector) HasLedger() bool { return i.ledger != nil }
-
-// ReloadLedger reads the ledger again, if the user may read it.
-func (i *Inspector) ReloadLedger(ctx context.Context) error {
-	if !i.HasLedger() {
-		return nil
-	}
-	read, err := ledger.Read(ctx, i.cluster.Client, i.cluster.KickNamespace, i.namespace)
-	i.ledger = cmp.Or(read, i.ledger) // A failed read does not mean that the user lacks the permission.
-	return err
-}
+func (a *Inspectors) HasLedger() bool { return a.ledger != nil }
 
 // Report gathers everything about a workload and explains what KICK decides.
 func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (explain.Report, error) {
@@ -137,8 +164,8 @@ func (i *Inspector) ToReplace(ctx context.Context, key workload.Key) (func(repla
 	return input.ToReplace, nil
 }
 
-func (i *Inspector) note(format string, args ...any) {
-	i.ForbiddenReads = append(i.ForbiddenReads, fmt.Sprintf(format, args...))
+func (a *Inspectors) note(format string, args ...any) {
+	a.notes = append(a.notes, fmt.Sprintf(format, args...))
 }
 
 // ownerReader returns a reader of GitOps objects. The caller starts it if a policy names a provider.

@@ -18,24 +18,37 @@ import (
 	"github.com/kick-dev/kick/internal/core/slot"
 )
 
+// otherRequests are the requests that the user may see.
+type otherRequests struct {
+	byWorkload map[workload.Key]*v1alpha1.KickRequest
+	// holders have a slot. stalled is by namespace.
+	holders []workload.Key
+	stalled map[string][]*v1alpha1.KickRequest
+	// onlyIn is the namespace of the requests, if the user may not list those of the cluster.
+	onlyIn string
+}
+
 // checkConcurrency counts the restarts of other workloads, and says which limit is reached. Only the leader knows every slot, so the
 // request has the last word on a wait.
 func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (limitReached string, err error) {
-	if r.others, err = r.otherRequests(ctx); err != nil || r.advisesReplacement {
+	if err := r.listOthers(ctx, g); err != nil || r.advisesReplacement {
 		return "", err
 	}
 	var quoted string
 	if r.request != nil && !r.isPreview() && requeststatus.StageOf(&r.request.Status) == requeststatus.Queued {
 		quoted = r.request.Status.Ready().Message
 	}
-	if r.othersForbidden && quoted != "" {
-		return quoted, nil
+	if r.others.onlyIn != "" {
+		r.note("restarts in other namespaces: you may not list kickrequests there, so only the KickRequest can show a wait for them")
+		if quoted != "" {
+			return quoted, nil
+		}
 	}
 	usage := &gate.Usage{ClusterLimit: r.installed.MaxConcurrent()}
-	for key, other := range r.others {
-		if key != r.target.Key && r.holdsSlot(ctx, g, key, &other.Status) {
-			spec := slot.Describe(slotSpecOf(ctx, g, key), &other.Status)
-			spec.Standstill = quoted == "" && other.Status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
+	for _, key := range r.others.holders {
+		if status := &r.others.byWorkload[key].Status; key != r.target.Key {
+			spec := slot.Describe(slotSpecOf(ctx, g, key), status)
+			spec.Standstill = quoted == "" && status.Ready().Reason == v1alpha1.ReasonRolloutBlocked
 			usage.Set(key.ID(), spec)
 		}
 	}
@@ -62,46 +75,45 @@ func (r *factReader) holdsSlot(ctx context.Context, g *facts.Gathering, key work
 
 // otherRequest implements facts.Requests with the list that checkConcurrency has made.
 func (r *factReader) otherRequest(_ context.Context, key workload.Key) (*v1alpha1.KickRequest, error) {
-	return r.others[key], nil
+	return r.others.byWorkload[key], nil
 }
 
-// stalledNeighbours returns the stalled requests of the other workloads in the namespace, from the same list.
-func (r *factReader) stalledNeighbours() (stalled []*v1alpha1.KickRequest) {
-	for key, other := range r.others {
-		if key != r.target.Key && key.Namespace == r.target.Key.Namespace && requeststatus.IsStalled(&other.Status) {
-			stalled = append(stalled, other)
-		}
+// stalledBeside returns the stalled requests of the other workloads in a workload's namespace. The receiver may be nil.
+func (o *otherRequests) stalledBeside(key workload.Key) []*v1alpha1.KickRequest {
+	if o == nil {
+		return nil
 	}
-	return stalled
+	return slices.DeleteFunc(slices.Clone(o.stalled[key.Namespace]), func(r *v1alpha1.KickRequest) bool { return r == o.byWorkload[key] })
 }
 
-// otherRequests returns the requests that the user may see. Advice for a replacement needs only those of the namespace.
-func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alpha1.KickRequest, error) {
-	if r.listedRequests != nil {
-		return r.listedRequests, nil
+// listOthers lists the requests once, or once for each namespace if the user may not list those of the cluster.
+func (r *factReader) listOthers(ctx context.Context, g *facts.Gathering) error {
+	if r.others != nil && cmp.Or(r.others.onlyIn, r.namespace) == r.namespace {
+		return nil
 	}
+	found := &otherRequests{byWorkload: map[workload.Key]*v1alpha1.KickRequest{}, stalled: map[string][]*v1alpha1.KickRequest{}}
 	var list v1alpha1.KickRequestList
-	var scope client.InNamespace
-	if r.advisesReplacement {
-		scope = client.InNamespace(r.target.Key.Namespace)
-	}
-	err := r.cluster.Client.List(ctx, &list, scope)
-	if apierrors.IsForbidden(err) && scope == "" {
-		r.note("restarts in other namespaces: you may not list kickrequests there, so only the KickRequest can show a wait for them")
-		r.othersForbidden = true
-		err = r.cluster.Client.List(ctx, &list, client.InNamespace(r.target.Key.Namespace))
+	err := r.cluster.Client.List(ctx, &list)
+	if apierrors.IsForbidden(err) {
+		found.onlyIn = r.namespace
+		err = r.cluster.Client.List(ctx, &list, client.InNamespace(r.namespace))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("count the restarts: %w", err)
+		return fmt.Errorf("count the restarts: %w", err)
 	}
-	requests := map[workload.Key]*v1alpha1.KickRequest{}
 	for i := range list.Items {
-		requests[workload.TargetOf(&list.Items[i])] = &list.Items[i]
+		other := &list.Items[i]
+		key := workload.TargetOf(other)
+		found.byWorkload[key] = other
+		if !r.advisesReplacement && r.holdsSlot(ctx, g, key, &other.Status) {
+			found.holders = append(found.holders, key)
+		}
+		if requeststatus.IsStalled(&other.Status) {
+			found.stalled[key.Namespace] = append(found.stalled[key.Namespace], other)
+		}
 	}
-	if r.isPreview() || r.advisesReplacement {
-		r.listedRequests = requests
-	}
-	return requests, nil
+	r.others = found
+	return nil
 }
 
 // slotSpecOf returns the limits that the restart of another workload counts against. A workload that cannot be read, or that can share no

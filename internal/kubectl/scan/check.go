@@ -37,7 +37,7 @@ func (i *inventory) check() *Report {
 		Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, ForbiddenReads: i.forbiddenReads,
 		source: i.query.Source, withoutKick: i.kickAbsent() && len(i.policies)+len(i.requests) == 0,
 		UnusedCopiesUnseen: i.fromWebhookOnly && i.namespace == metav1.NamespaceAll, manualSteps: map[ownerName]manualStep{},
-		SourceUnreadable: i.fromWebhookOnly, refusals: i.refusals, allPods: i.allPods(),
+		SourceUnreadable: i.fromWebhookOnly, refusals: i.refusals,
 	}
 	report.Notes = i.allNotes()
 	report.Down = i.outages()

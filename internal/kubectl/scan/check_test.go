@@ -249,3 +249,12 @@ func inJSON(steps advice.Steps) string {
 	text, _ := steps.MarshalText()
 	return string(text)
 }
+
+func TestAWriteWithoutATimestampShowsInTheVersions(t *testing.T) {
+	for podVersion, want := range map[string]State{"10": Assumed, "30": UpToDate} {
+		f := newFixture(scheduled(300), func(f *fixture) { f.pod.ResourceVersion = podVersion })
+		if got := f.check().Sources[0].State; got != want {
+			t.Errorf("with a Pod of version %s beside a Secret of version 20: %s", podVersion, got)
+		}
+	}
+}

@@ -2,14 +2,12 @@ package scan
 
 import (
 	"context"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/workqueue"
 
+	"github.com/kick-dev/kick/internal/cluster/moment"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -108,18 +106,7 @@ func Shown(owners []types.NamespacedName) []types.NamespacedName {
 	return owners[:min(len(owners), maxListItems)]
 }
 
-func (i *inventory) allPods() map[string][][]freshness.Pod {
-	if selects := i.query.Labels != nil && !i.query.Labels.Empty(); selects || i.query.Pod != "" {
-		return nil
-	}
-	byNamespace := map[string][][]freshness.Pod{}
-	for _, o := range i.withPods() {
-		byNamespace[o.namespace] = append(byNamespace[o.namespace], o.pods)
-	}
-	return byNamespace
-}
-
-// adviceTimeout bounds Advise, which reads about ten lists for each workload.
+// adviceTimeout bounds Advise.
 const adviceTimeout = 30 * time.Second
 
 // Advise replaces the pointers to explain by the advice of explain, for some owners. After an error or adviceTimeout the pointers stay,
@@ -170,33 +157,29 @@ func (r *Report) gatherAdvice(ctx context.Context, cluster *connection.Cluster, 
 	for _, name := range r.AwaitingUser() {
 		awaiting[name] = true
 	}
-	byNamespace := map[string][]ownerName{}
-	for _, name := range owners {
-		if awaiting[name] || r.manualSteps[name].method != 0 {
-			byNamespace[name.Namespace] = append(byNamespace[name.Namespace], name)
-		}
+	needsNoAdvice := func(name ownerName) bool { return !awaiting[name] && r.manualSteps[name].method == 0 }
+	owners = slices.DeleteFunc(slices.Clone(owners), needsNoAdvice)
+	if len(owners) == 0 {
+		return nil
+	}
+	keys := make([]workload.Key, len(owners))
+	for n, name := range owners {
+		keys[n] = r.manualSteps[name].key
 	}
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
 	defer cancel()
-	var mutex sync.Mutex
+	cluster, _ = cluster.AtOneMoment(moment.NamespacesOf(keys))
+	inspectors, err := inspect.NewInspectors(ctx, cluster, r.Namespace)
+	if err != nil {
+		return nil
+	}
 	advisers := map[ownerName]adviser{}
-	namespaces := slices.Sorted(maps.Keys(byNamespace))
-	workqueue.ParallelizeUntil(ctx, parallelNamespaces, len(namespaces), func(n int) {
-		inspector, err := inspect.New(ctx, cluster, namespaces[n])
-		if err != nil {
-			return
+	for n, name := range owners {
+		inspector := inspectors.In(name.Namespace)
+		inspector.AssumeRefusal(r.refusals[name.Namespace])
+		if advise, err := inspector.ToReplace(ctx, keys[n]); err == nil {
+			advisers[name] = advise
 		}
-		inspector.AssumeRefusal(r.refusals[namespaces[n]])
-		for _, pods := range r.allPods[namespaces[n]] {
-			inspector.UsePods(pods)
-		}
-		for _, name := range byNamespace[namespaces[n]] {
-			if advise, err := inspector.ToReplace(ctx, r.manualSteps[name].key); err == nil {
-				mutex.Lock()
-				advisers[name] = advise
-				mutex.Unlock()
-			}
-		}
-	})
+	}
 	return advisers
 }

@@ -127,7 +127,7 @@ func (s *Workloads) Read(ctx context.Context, cluster *connection.Cluster) (targ
 	if len(s.Named) > 0 {
 		return targets, err
 	}
-	namespaces, err := cluster.Resolve(ctx, s.Namespaces)
+	cluster, namespaces, err := cluster.ResolveAtOneMoment(ctx, s.Namespaces)
 	for _, namespace := range namespaces {
 		listed, failure := cluster.Workloads().InNamespace(ctx, namespace)
 		if failure == nil && len(listed) == 0 {
@@ -165,7 +165,7 @@ func (s *Workloads) checkArgoRolloutsListable(ctx context.Context, cluster *conn
 	if !slices.Contains(s.Kinds, v1alpha1.ArgoRollout) {
 		return nil
 	}
-	namespaces, err := cluster.Resolve(ctx, s.Namespaces)
+	cluster, namespaces, err := cluster.ResolveAtOneMoment(ctx, s.Namespaces)
 	for _, namespace := range namespaces {
 		err := cluster.Client.List(ctx, &workload.RolloutList{}, client.InNamespace(namespace), client.Limit(1))
 		if apierrors.IsForbidden(err) {

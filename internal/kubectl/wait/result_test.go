@@ -2,25 +2,27 @@ package wait
 
 import (
 	"bytes"
+	"io"
 	"strings"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	testingclock "k8s.io/utils/clock/testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/sourceref"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/testing/plugintest"
 )
+
+func waitAt(now time.Time) *workloadsWait {
+	return &workloadsWait{Session: plugintest.NewSession(nil, now, io.Discard, io.Discard), pace: &pace{}}
+}
 
 func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
@@ -43,7 +45,7 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &waiter{
-				cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
+				workloadsWait:   waitAt(noon),
 				requiredChanges: &assess.Observed{Changes: tc.changes, FirstReadChanges: tc.changes},
 			}
 			pod := freshness.Pod{Name: "web-1-a", ScheduledAt: noon.Add(-time.Hour), SourceRefs: []sourceref.Reference{db}}
@@ -69,7 +71,7 @@ func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 				t.Errorf("it says\n%s%v", message, err)
 			}
 			if err := result.printSummary(s, key, noon, true); (err != nil) != tc.fails {
-				t.Errorf("with --strict: %v", err)
+				t.Errorf("without --strict=false: %v", err)
 			}
 		})
 	}
@@ -85,7 +87,7 @@ func TestAFinishedWaitHasASecondLineOnlyForARemark(t *testing.T) {
 		"an up-to-date Pod": {[]freshness.Pod{{ScheduledAt: noon}}, claim},
 		"no Pod":            {nil, claim + "deployment/web: the workload has no Pods, and its next Pods will read the current content\n"},
 	} {
-		w := &waiter{cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))}, requiredChanges: &assess.Observed{}}
+		w := &waiter{workloadsWait: waitAt(noon), requiredChanges: &assess.Observed{}}
 		result, err := w.evaluate(explain.Input{Facts: assess.Facts{
 			Policy: policy.Effective{Policies: []policy.Policy{{}}}, Rollout: rollout.State{Complete: true},
 			Snapshot: freshness.Snapshot{Pods: tc.pods, Revision: &rollout.Revision{}},
@@ -123,7 +125,7 @@ func TestWaitCannotVerifyPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
 	} {
 		pod := freshness.Pod{ScheduledAt: noon, SourceRefs: []sourceref.Reference{{Source: db, Keys: []string{tc.key}}}}
 		w := &waiter{
-			cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
+			workloadsWait:   waitAt(noon),
 			requiredChanges: &assess.Observed{}, readStates: []facts.SourceReadState{tc.readState},
 		}
 		result, err := w.evaluate(explain.Input{Facts: assess.Facts{

@@ -21,13 +21,13 @@ type sinceResult struct {
 
 // checkSince checks the condition of --changed-since, and formats the result.
 func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
-	if w.since.IsZero() {
+	if w.options.Since.IsZero() {
 		return result
 	}
-	checked := podreport.CheckChangedSince(w.requiredChanges.Changes, gathered, w.since, w.startedAt)
+	checked := podreport.CheckChangedSince(w.requiredChanges.Changes, gathered, w.options.Since, w.options.StartedAt)
 	result.changed = checked.Changed
 	if len(checked.Sources) > 0 {
-		result.messages = []string{fmt.Sprintf("changed since %s: %s", text.UTC(w.since), formatSources(checked.Sources))}
+		result.messages = []string{fmt.Sprintf("changed since %s: %s", text.UTC(w.options.Since), formatSources(checked.Sources))}
 	}
 	switch {
 	case len(gathered.Mounts) > 0:
@@ -37,7 +37,7 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 			result.pending = w.olderMountMessage(older[len(older)-1], gathered.Referenced)
 		}
 	case !checked.Changed:
-		result.pending = "no source that KICK follows has changed since " + text.UTC(w.since)
+		result.pending = "no source that KICK follows has changed since " + text.UTC(w.options.Since)
 		if len(w.requiredChanges.ForbiddenSecrets) > 0 {
 			result.pending += "; " + policy.SecretsNotFollowed
 		}
@@ -51,5 +51,5 @@ func (w *waiter) olderMountMessage(class sourceref.Source, referenced assess.Ref
 		hint += "; KICK does not restart the Pods of deployment/" + referenced.Name + ", so somebody has to replace those"
 	}
 	return fmt.Sprintf("cannot verify that every Pod got new files of %s since %s; if the CSI driver's rotation is off, "+
-		"only new Pods get the files, so run: %s", class.DisplayName(), text.UTC(w.since), hint)
+		"only new Pods get the files, so run: %s", class.DisplayName(), text.UTC(w.options.Since), hint)
 }

@@ -10,12 +10,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	testingclock "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -79,7 +77,7 @@ func TestWaitFailsWithoutKICK(t *testing.T) {
 func TestWaitFailsIfALaterManualRestartFails(t *testing.T) {
 	requestedAt := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	w := &waiter{
-		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(requestedAt.Add(time.Hour)))},
+		workloadsWait:   waitAt(requestedAt.Add(time.Hour)),
 		manual:          &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(requestedAt), RequestedBy: "alice"},
 		requiredChanges: &assess.Observed{},
 	}
@@ -99,7 +97,7 @@ func TestWaitContinuesWhileOldPodTerminates(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	db := sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}
 	w := &waiter{
-		cluster:         &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(10 * time.Second)))},
+		workloadsWait:   waitAt(noon.Add(10 * time.Second)),
 		requiredChanges: &assess.Observed{Changes: freshness.Changes{db: noon}},
 	}
 	old := freshness.Pod{

@@ -56,7 +56,7 @@ type drawnRotation struct {
 	lastEventAt time.Time
 }
 
-// revoke rotates the password and runs a strict wait.
+// revoke rotates the password and runs a wait.
 func (g *Generator) revoke(t *rapid.T) func() {
 	w := g.workload(t)
 	plan := g.drawRotation(t, w.Key.Namespace())

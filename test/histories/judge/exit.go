@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Rotation is what a user asks a strict wait to verify.
+// Rotation is what a user asks a wait to verify.
 type Rotation struct {
 	StartedAt time.Time
 	// Each of Copies has to have the value New in Key. ByValue is true if the wait is told that value.
@@ -21,20 +21,20 @@ type Rotation struct {
 	LookedBefore bool
 }
 
-// Revocation follows a strict wait for a rotation that has exited with 0. All includes the Jobs.
+// Revocation follows a wait for a rotation that has exited with 0. All includes the Jobs.
 type Revocation struct {
 	Rotation
 	At  time.Time
 	All []Workload
 }
 
-// Delivery is a strict wait for a workload that has exited with 0.
+// Delivery is a wait for a workload that has exited with 0.
 type Delivery struct {
 	StartedAt, At time.Time
 	Workload
 }
 
-// trueExit: when a strict wait for a rotation exits with 0, the sources and all containers have the new value, and not the old one. After
+// trueExit: when a wait for a rotation exits with 0, the sources and all containers have the new value, and not the old one. After
 // a wait for a workload, its containers have every change from before the command. No lag excuses either.
 func (t *Trace) trueExit() (broken []string) {
 	check := func(at time.Time, fault string) {

@@ -12,7 +12,7 @@ const checkDuration = time.Second
 // crashFreeTime is how long a Pod that has crashed has to be ready again: a minute, by timestamps with whole seconds.
 const crashFreeTime = time.Minute - time.Second
 
-// liveReaders: when a strict wait exits with 0, each workload that reads the new value and wants Pods has a live one. A Pod is live while
+// liveReaders: when a wait exits with 0, each workload that reads the new value and wants Pods has a live one. A Pod is live while
 // it is ready, except for crashFreeTime after a crash.
 func (t *Trace) liveReaders() (broken []string) {
 	check := func(w Workload, at time.Time) {

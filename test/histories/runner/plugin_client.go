@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -71,6 +72,9 @@ type pluginClient struct {
 	afterPodList func()
 }
 
+// Scheme lets the plugin serve many reads from one list.
+func (pluginClient) Scheme() *runtime.Scheme { return scheme }
+
 // RESTMapper knows no kind, so the plugin does not ask for the Leases, which the simulator leaves out.
 func (pluginClient) RESTMapper() meta.RESTMapper { return meta.NewDefaultRESTMapper(nil) }
 
@@ -113,11 +117,11 @@ func (p pluginClient) List(ctx context.Context, list client.ObjectList, options 
 		}
 	case kind == "Secret", kind == "ConfigMap":
 		return p.c.Objects.List(ctx, list, options...)
-	case kind == "Pod" && wanted.LabelSelector == nil:
+	case wanted.LabelSelector == nil && slices.Contains([]string{"Pod", "ReplicaSet", "ControllerRevision"}, kind):
 		for _, object := range p.c.AllIn(kind, wanted.Namespace) {
 			items = append(items, object)
 		}
-		if p.afterPodList != nil {
+		if kind == "Pod" && p.afterPodList != nil {
 			p.afterPodList()
 		}
 	default:
@@ -134,7 +138,9 @@ func metadataOf(object client.Object) *metav1.PartialObjectMetadata {
 
 // kickDeployment is the Deployment of KICK. It is ready while a manager runs.
 func (c *Cluster) kickDeployment() *appsv1.Deployment {
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-1"}}}
+	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
+		Namespace: simulator.KickNamespace, Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-1"},
+	}}
 	d.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{fmt.Sprint("--follow-secrets=", !c.withoutSecrets)}}}
 	if len(c.Managers) > 0 {
 		d.Status.ReadyReplicas = 1

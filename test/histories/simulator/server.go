@@ -122,7 +122,13 @@ func (c *Cluster) AllIn(kind, in string) (found []client.Object) {
 			}
 		case kind == "ReplicaSet":
 			for _, set := range w.replicaSets() {
+				set.Labels = labels.Merge(w.podLabels(), set.Labels)
 				found = append(found, &set)
+			}
+		case kind == "ControllerRevision":
+			for _, revision := range w.controllerRevisions() {
+				revision.Labels = w.podLabels()
+				found = append(found, &revision)
 			}
 		}
 	}
