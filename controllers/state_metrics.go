@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// stateMetricsTimeout bounds the cache reads of one scrape of the state metrics.
+// stateMetricsTimeout bounds the reads of one scrape of the state metrics.
 const stateMetricsTimeout = 5 * time.Second
 
 // collectStateMetrics counts requests and policies in the cache.
@@ -30,27 +30,10 @@ func (c *Controllers) collectStateMetrics(resolver *facts.Resolver, now time.Tim
 		return report.StateCounts{}, err
 	}
 	counts := countByState(requests.Items, policies, now)
-	countOutages(ctx, resolver, requests.Items, counts.Namespaces)
+	counts.Down = c.outages.count(ctx, resolver, now)
 	counts.LedgerRecords = c.Ledger.Size()
 	counts.ChecksDone, counts.ChecksWaiting = c.progress()
 	return counts, nil
-}
-
-// argoRolloutsTimeout keeps a scrape from waiting for the first list of Argo Rollouts.
-const argoRolloutsTimeout = time.Second
-
-// countOutages leaves out the kinds that cannot be listed yet, because an error would drop all other gauges from the scrape.
-func countOutages(
-	ctx context.Context, resolver *facts.Resolver, requests []v1alpha1.KickRequest, namespaces map[string]report.NamespaceCounts,
-) {
-	ctx, cancel := context.WithTimeout(ctx, argoRolloutsTimeout)
-	defer cancel()
-	down, _ := resolver.Outages(ctx, metav1.NamespaceAll, requests)
-	for _, w := range down {
-		counts := namespaces[w.Key.Namespace]
-		counts.Down++
-		namespaces[w.Key.Namespace] = counts
-	}
 }
 
 func countByState(requests []v1alpha1.KickRequest, policies []v1alpha1.Policy, now time.Time) report.StateCounts {

@@ -63,7 +63,8 @@ func metrics() ([]metric, error) {
 	report.NewAdmission(registry)
 	counts := func() (report.StateCounts, error) {
 		namespaces := map[string]report.NamespaceCounts{"": {Requests: map[v1alpha1.Phase]int{"": 0}}}
-		return report.StateCounts{Blocked: map[string]int{"": 0}, Policies: map[string]int{"": 0}, Namespaces: namespaces}, nil
+		one := map[string]int{"": 0}
+		return report.StateCounts{Blocked: one, Policies: one, Down: one, Namespaces: namespaces}, nil
 	}
 	expiry := func() (time.Time, error) { return time.Unix(0, 0), nil }
 	report.RegisterStateCounts(registry, counts)

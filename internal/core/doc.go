@@ -17,6 +17,7 @@
 //	rollout            Is the rollout complete, and why not?
 //	progress           Does the rollout move, or is it stuck? Is a canary's soak over?
 //	argo               How does an Argo Rollout restart, and what would stop it?
+//	serving            Does the workload serve, start, or have an outage?
 //	revocation         May the user revoke an old value?
 //
 // When a restart may run:

@@ -35,7 +35,7 @@ var alertSignals = map[string]struct {
 	"KickCannotProcessChanges":      {4, []signal{{name: "kick_namespace_oldest_unprocessed_seconds", trouble: 90}}},
 	"KickNewPodsCrash":              {0, []signal{{name: "kick_namespace_restarts_crashing", trouble: 1}}},
 	"KickRestartFailed":             {0, []signal{{name: "kick_namespace_requests", labels: `phase="Failed"`, trouble: 1}}},
-	"KickWorkloadDown":              {10, []signal{{name: "kick_namespace_workloads_down", trouble: 1}}},
+	"KickWorkloadDown":              {11, []signal{{name: "kick_namespace_workloads_down", trouble: 1}}},
 	"KickRequestStalled":            {15, []signal{{name: "kick_namespace_requests_stalled", trouble: 1}}},
 	"KickRequestWaitsTooLong":       {5, []signal{{name: "kick_namespace_oldest_waiting_seconds", trouble: 1e6}}},
 	"KickPolicyNotInForce":          {10, []signal{{name: "kick_policies", labels: `ready="False"`, trouble: 1}}},
@@ -100,13 +100,18 @@ func TestSeparateMomentsOfTroubleDoNotAddUp(t *testing.T) {
 	}
 }
 
-// Recreate stops all Pods before it starts one. The series ends when the request does.
-func TestTheGapsOfRecreateAreNoOutage(t *testing.T) {
+// The gauge is 0 before and after an outage, and during a healthy start.
+func TestOnlyALastingOutageRaisesTheAlert(t *testing.T) {
 	const name = "KickWorkloadDown"
 	rule := alerts(t, monitored)[name]
-	for _, gaps := range []string{"_XXXXXXXX._", "_XXXXX_", strings.Repeat("XXXXX.", courseMinutes)} {
-		expectSilence(t, timeline(t, rule, course{gaps, "_"}.series("kick-system", alertSignals[name].signals)))
+	play := func(c course) string { return timeline(t, rule, c.series("kick-system", alertSignals[name].signals)) }
+	for _, scrapes := range []string{"..XXXXXXXX.", strings.Repeat("X..", courseMinutes), strings.Repeat("XXXXX...", courseMinutes)} {
+		expectSilence(t, play(course{scrapes, scrapes}))
 	}
+	crashLoop := ".." + strings.Repeat("XXXXX.", courseMinutes)
+	expectFiringFrom(t, 13, play(course{crashLoop, crashLoop}))
+	beforeHandover := ".." + strings.Repeat("X", 20)
+	expectFiringFrom(t, 13, play(course{beforeHandover + "_", strings.Repeat("_", len(beforeHandover)) + ".X"}))
 }
 
 func expectSilence(t *testing.T, got string) {

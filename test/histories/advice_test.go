@@ -71,7 +71,7 @@ var adviceAboutPoliciesAndSources = map[string]advice{
 		cause: func(s *scenario) { s.c.Write(simulator.DB, map[string]string{}) },
 		remedies: remedies{
 			"add what is missing": (*scenario).fixSecret,
-			"mark the reference":  editingSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = layoutWithOptionalKey }),
+			"make it optional":    editingSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = layoutWithOptionalKey }),
 		},
 	},
 	"an immutable Secret is recreated": {

@@ -17,7 +17,7 @@ func TestPromisesInHostileHistories(t *testing.T) { checkPromises(t, true) }
 
 func checkPromises(t *testing.T, hostile bool) {
 	t.Parallel()
-	var histories, restarts, due, hazards, limited, proceeds, wrecks, questions, warnings, outages int
+	var histories, restarts, due, hazards, limited, proceeds, wrecks, questions, warnings, outages, starts int
 	waits := map[wait.Result]int{}
 	excused := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -29,7 +29,9 @@ func checkPromises(t *testing.T, hostile bool) {
 		wrecks += len(trace.GoodChanges)
 		questions += len(trace.Questions)
 		warnings += trace.Warnings()
-		outages += trace.Outages()
+		down, starting := trace.Outages()
+		outages += down
+		starts += starting
 		restarts += len(trace.Patches)
 		for result, n := range results {
 			waits[result] += n
@@ -50,7 +52,7 @@ func checkPromises(t *testing.T, hostile bool) {
 	t.Logf("%d histories, %d restarts, %d pipelines that had to succeed, waits: %v", histories, restarts, due, waits)
 	t.Logf("%d hazards, which excuse: %v", hazards, excused)
 	t.Logf("%d histories with a limit that is judged, %d with a proceed, %d with a wreck", limited, proceeds, wrecks)
-	t.Logf("%d questions to the plugin, %d answers that had to warn, %d outages that had to be reported", questions, warnings, outages)
+	t.Logf("%d questions to the plugin, %d answers that had to warn, %d outages, %d healthy starts", questions, warnings, outages, starts)
 	mostly := 2*min(limited, proceeds) > histories
 	waitsEnd := waits[wait.Verified] > waits[wait.Interrupted]
 	if tried := min(restarts, due, wrecks, warnings, outages) > 0 && waitsEnd && mostly && hostile == (hazards > 0); usesDefaults() && !tried {

@@ -10,11 +10,13 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/internal/must"
+	"github.com/kick-dev/kick/test/testbed"
 )
 
 // twoClusters returns a kubeconfig whose context production is the testbed. Its current context names no cluster that exists.
@@ -53,17 +55,19 @@ var _ = Describe("With two troubles at once,", func() {
 		Expect(progress + failure).NotTo(ContainSubstring(deletion))
 
 		By("advising it once the value is accepted")
-		pluginOutput(ctx, "proceed", "statefulset/store", "-n", s.namespace)
+		_, warning, err := kick(ctx, "proceed", "statefulset/store", "-n", s.namespace)
+		Expect(err).NotTo(HaveOccurred())
+		Expect(warning).To(And(ContainSubstring("deployment/canary is failing with this change"), ContainSubstring("PodsCrashing")))
 		awaitReason(ctx, store, v1alpha1.ReasonAwaitingManualReplacement)
 		Expect(pluginOutput(ctx, "explain", "statefulset/store", "-n", s.namespace)).To(ContainSubstring("only if you accept that: " + deletion))
 	}, NodeTimeout(pollTimeout*2))
 
 	It("an outage is reported while its fix waits, and the pasted advice ends it in the right cluster", func(ctx SpecContext) {
-		s := openShop(ctx, trouble{reason: v1alpha1.ReasonRolloutFailed, prepare: func(s *shop) {
+		s := openShop(ctx, trouble{reason: v1alpha1.ReasonPodsCrashing, prepare: func(s *shop) {
 			s.web.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType
 			unready(&s.web.Spec.Template)
-		}, beforeChange: func(ctx SpecContext, s *shop) {
-			change(ctx, s.web, func(d *appsv1.Deployment) { d.Spec.ProgressDeadlineSeconds = new(int32(2)) })
+		}, afterChange: func(ctx SpecContext, s *shop) {
+			change(ctx, newPodOf(ctx, s.web, stampedAgain(ctx, s.web, "")), func(pod *corev1.Pod) { pod.Labels[testbed.LabelFails] = "true" })
 		}})
 		change(ctx, s.policy, func(p *v1alpha1.KickPolicy) { p.Spec.Schedule, _ = nextNight() })
 		Eventually(func() int64 {

@@ -73,12 +73,12 @@ groups:
       description: New Pods did not become ready, or the restart was rolled back or removed. kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrestartfailed
   - alert: KickWorkloadDown
-    expr: max by (namespace, workload_namespace) (last_over_time(kick_namespace_workloads_down[3m])) > 0
+    expr: max by (namespace, workload_namespace) (floor(quantile_over_time(0.5, kick_namespace_workloads_down[3m]))) > 0
     for: 10m
     labels:
       severity: warning
     annotations:
-      summary: "A workload that KICK manages has no available Pod (workloads affected: {{ $value }})."
+      summary: "A workload that KICK manages has no working Pod (workloads affected: {{ $value }})."
       description: A new value may be the cause, and its fix may be waiting. kubectl kick status -n {{ $labels.workload_namespace }} shows the workloads.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickworkloaddown
   - alert: KickRequestStalled

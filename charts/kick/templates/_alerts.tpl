@@ -3,6 +3,7 @@ docs/operations.md has a runbook for each alert. Every replica reports the same 
 The rules group by KICK's namespace, because a cluster may have two releases.
 A failed scrape ends a series at once, which would reset "for", so the rules read gauges over three minutes. Keep "for" longer than the range.
 A count under "for" takes the last value, because the maximum would join separate moments. An age restarts under a new leader, so it takes the maximum.
+KickWorkloadDown takes the median: a new replica can miss a crash loop for one scrape, and so can any replica if the Pod lasts over a minute.
 A replica counts as the leader once its process has run for two minutes, because a replica in a crash loop can lead for a moment.
 "make chart" removes the namespace from the selector of KickNoLeader, so that files/alerts.yaml works wherever KICK is installed.
 */}}
@@ -83,13 +84,13 @@ A replica counts as the leader once its process has run for two minutes, because
     description: New Pods did not become ready, or the restart was rolled back or removed. kubectl get kickrequests -n {{ $team }} shows the workloads.
     runbook_url: {{ $runbook }}kickrestartfailed
 - alert: KickWorkloadDown
-  expr: max by (namespace, workload_namespace) (last_over_time(kick_namespace_workloads_down[3m])) > 0
+  expr: max by (namespace, workload_namespace) (floor(quantile_over_time(0.5, kick_namespace_workloads_down[3m]))) > 0
   for: 10m
   labels:
     severity: warning
     {{- include "kick.teamRoute" . }}
   annotations:
-    summary: "A workload that KICK manages has no available Pod (workloads affected: {{ `{{ $value }}` }})."
+    summary: "A workload that KICK manages has no working Pod (workloads affected: {{ `{{ $value }}` }})."
     description: A new value may be the cause, and its fix may be waiting. kubectl kick status -n {{ $team }} shows the workloads.
     runbook_url: {{ $runbook }}kickworkloaddown
 - alert: KickRequestStalled

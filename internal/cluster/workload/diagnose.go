@@ -33,7 +33,7 @@ func (i *Inspection) DiagnosisInput(ctx context.Context, now time.Time) (input r
 func (i *Inspection) podCreateFailure(ctx context.Context) (string, error) {
 	if !i.workload.kind.usesReplicaSets {
 		events, err := i.events(ctx, i.workload.UID())
-		return rollout.PodCreateFailure(events), err
+		return rollout.PodCreateFailure(events, i.Pods.OfRollout, i.workload.state.Replicas), err
 	}
 	if err := i.listReplicaSets(ctx); err != nil {
 		return "", err

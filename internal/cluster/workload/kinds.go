@@ -90,6 +90,7 @@ func Of(object client.Object) (*Workload, bool) {
 	}
 	w.stampOwnedByOther = stampOwnedByOther(object, w.stamp)
 	w.stampedAt = stampedAt(object).Unix()
+	w.statusAt = statusAt(object).Unix()
 	w.appliedByHelm = helm.LastApply(object).Unix()
 	return w, true
 }

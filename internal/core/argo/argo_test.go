@@ -91,6 +91,17 @@ func TestOnlyPodsShowTheEndOfARestart(t *testing.T) {
 	}
 }
 
+func TestOnlyTheActiveReplicaSetOfBlueGreenTakesTraffic(t *testing.T) {
+	r := rolloutOf(t, `{"spec":{"strategy":{"blueGreen":{}}},"status":{"blueGreen":{"activeSelector":"b"}}}`, 4, 4)
+	r.ReplicaSets[1].Name = "web-b"
+	if got := r.State().ActiveReplicaSet; got != "web-b" {
+		t.Errorf("got %q", got)
+	}
+	if r.Spec.Strategy.BlueGreen = nil; r.State().ActiveReplicaSet != "" {
+		t.Error("the selector counts after a switch to another strategy")
+	}
+}
+
 func TestOnlyAProgressingReleaseBlocksARestart(t *testing.T) {
 	for changed, want := range map[string]bool{
 		`{}`:                                     false,

@@ -33,6 +33,11 @@ func (r *Rollout) State() rollout.State {
 		Traits: Traits, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0, MinReadySeconds: r.Spec.MinReadySeconds,
 		MinAvailable: max(0, desired-r.maxUnavailable()), Missing: max(0, desired-available),
 	}
+	if active := r.Status.BlueGreen.ActiveSelector; active != "" && r.Spec.Strategy.BlueGreen != nil {
+		if set := r.replicaSet(active); set != nil {
+			state.ActiveReplicaSet = set.Name
+		}
+	}
 	state.Progress = rollout.Progress{Updated: desired, Available: available}
 	restartPending := r.Stamp() != "" && !r.restartFinished()
 	state.Complete = state.Missing == 0 && !restartPending

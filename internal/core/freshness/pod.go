@@ -122,6 +122,16 @@ func (p *Pod) RefsTo(source sourceref.Source) []sourceref.Reference {
 	return slices.DeleteFunc(slices.Clone(p.SourceRefs), func(ref sourceref.Reference) bool { return ref.Source != source })
 }
 
+// FirstOf returns the first source of the Pod that has one of some changes, if the Pod was scheduled since the second of that change.
+func (p *Pod) FirstOf(changes Changes) (sourceref.Source, bool) {
+	for _, ref := range p.SourceRefs {
+		if changedAt, changed := changes[ref.Source]; changed && !p.ScheduledAt.Before(changedAt.Truncate(time.Second)) {
+			return ref.Source, true
+		}
+	}
+	return sourceref.Source{}, false
+}
+
 // waitedForSource reports whether the Pod could not start without the change: each reference to the source requires something that the
 // change created. A container that waits for such a reference cannot read a declared source earlier either. A container that ran before the
 // change disproves the wait: the source existed earlier, and KICK did not see it.

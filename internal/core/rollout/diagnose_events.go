@@ -35,12 +35,32 @@ func eventTime(event *corev1.Event) time.Time {
 	return timeutil.Latest(event.CreationTimestamp.Time, event.LastTimestamp.Time, event.EventTime.Time, series.LastObservedTime.Time)
 }
 
-// PodCreateFailure says why the controller of a workload could not create Pods. It is empty unless the newest event reports that
-// failure. The controllers of StatefulSets and DaemonSets report it only in events.
-func PodCreateFailure(events []corev1.Event) string {
-	last := newestEvent(events)
-	if last == nil || last.Reason != "FailedCreate" {
+// failedCreate is the reason with which a controller reports that the API server refuses a Pod.
+const failedCreate = "FailedCreate"
+
+// PodCreateFailure says why the controller of a StatefulSet or DaemonSet cannot create Pods, which it reports only in events. It is empty
+// if a Pod has been created since. Other events say nothing of that, such as KICK's own.
+func PodCreateFailure(events []corev1.Event, pods []Pod, replicas int32) string {
+	refusal := newestEvent(slices.DeleteFunc(slices.Clone(events), func(event corev1.Event) bool { return event.Reason != failedCreate }))
+	if refusal == nil {
 		return ""
 	}
-	return last.Message
+	var lastCreation time.Time
+	for i := range events {
+		if events[i].Reason == "SuccessfulCreate" {
+			lastCreation = timeutil.Latest(lastCreation, eventTime(&events[i]))
+		}
+	}
+	allReady := true
+	for i := range pods {
+		lastCreation = timeutil.Latest(lastCreation, pods[i].CreatedAt)
+		allReady = allReady && pods[i].Ready
+	}
+	// Within one second the order is unknown. If no Pod is missing, only a DaemonSet that surges can need another.
+	lacksPod := len(pods) < int(replicas) && !lastCreation.After(eventTime(refusal))
+	cannotSurge := allReady && lastCreation.Before(eventTime(refusal))
+	if lacksPod || cannotSurge {
+		return refusal.Message
+	}
+	return ""
 }

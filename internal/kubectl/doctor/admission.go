@@ -106,7 +106,7 @@ func checkWebhookReachable(ctx context.Context, c *checker) {
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
 		c.report(Problem, crdFix, "cannot test the webhooks, because the KickPolicy CRD or KICK's namespace is missing: %v", err)
 	case apierrors.IsForbidden(err):
-		c.report(Skipped, "as a user who may create KickPolicies in namespace "+c.Namespace+", run: kubectl kick doctor",
+		c.skipForbidden("as a user who may create KickPolicies in namespace "+c.Namespace+", run: kubectl kick doctor",
 			"cannot check whether the webhooks respond: the test is a dry run that needs permission to create KickPolicies")
 	case webhookTimeoutPattern.MatchString(err.Error()):
 		port := cmp.Or(c.manager.Argument("webhook-port"), "9443")

@@ -74,10 +74,11 @@ func checkCRD(ctx context.Context, c *checker, wanted *apiextensionsv1.CustomRes
 	}
 	switch plural := wanted.Spec.Names.Plural; {
 	case apierrors.IsForbidden(err):
-		c.ok("the CRD %s is installed; you do not have permission to check its schema", plural)
+		c.okAs("installed; you do not have permission to check their schemas",
+			"the CRD "+plural+" is installed; you do not have permission to check its schema")
 	case c.reportError(err, "the CRD "+wanted.Name):
 	case slices.ContainsFunc(installed.Spec.Versions, same):
-		c.ok("the CRD %s is installed and matches this plugin", plural)
+		c.okAs("installed, and match this plugin", "the CRD "+plural+" is installed and matches this plugin")
 	default:
 		c.report(Warning, "use the plugin version that matches the installed KICK, or upgrade KICK: helm upgrade also updates the CRDs",
 			"the CRD %s has a different schema than this plugin (%s) expects", plural, c.Version)

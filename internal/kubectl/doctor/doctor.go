@@ -6,9 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -17,10 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
-	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // Status of a result.
@@ -41,6 +37,9 @@ type Result struct {
 	Detail string `json:"detail"`
 	// Fix is the action to take, if any.
 	Fix string `json:"remedy,omitempty"`
+	// summary replaces Detail in the text, which shows equal results once. forbidden is true if the check lacks a permission.
+	summary   string
+	forbidden bool
 }
 
 // Input names an installation, and holds the clients to check it.
@@ -139,6 +138,17 @@ func (c *checker) report(status Status, fix, format string, args ...any) {
 
 func (c *checker) ok(format string, args ...any) { c.report(OK, "", format, args...) }
 
+// okAs reports a result whose text is the same for several objects.
+func (c *checker) okAs(summary, detail string) {
+	c.results = append(c.results, Result{Check: c.check, Status: OK, Detail: detail, summary: summary})
+}
+
+const askAdministrator = "as an administrator, run: kubectl kick doctor"
+
+func (c *checker) skipForbidden(fix, detail string) {
+	c.results = append(c.results, Result{Check: c.check, Status: Skipped, Fix: fix, Detail: detail, forbidden: true})
+}
+
 // reportError reports whether a read has failed, and records the failure as a result. A missing permission or a missing CRD is recorded as
 // Skipped; the CRDs have their own check.
 func (c *checker) reportError(err error, what string) bool {
@@ -148,7 +158,7 @@ func (c *checker) reportError(err error, what string) bool {
 	case meta.IsNoMatchError(err):
 		c.report(Skipped, crdFix, "cannot check %s: the CRD is not installed", what)
 	case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
-		c.report(Skipped, "as an administrator, run: kubectl kick doctor", "cannot check %s: you do not have the permission", what)
+		c.skipForbidden(askAdministrator, "cannot check "+what+": you do not have the permission")
 	default:
 		c.report(Problem, "fix the cause of this error, then run kubectl kick doctor again", "cannot check %s: %v", what, err)
 	}
@@ -199,41 +209,4 @@ func (c *checker) watches(namespace string) bool {
 // HasProblem reports whether any result is a problem.
 func HasProblem(results []Result) bool {
 	return slices.ContainsFunc(results, func(r Result) bool { return r.Status == Problem })
-}
-
-var statusLabels = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PROBLEM", Skipped: "skipped"}
-
-// titles replace names of checks in the text. The JSON keeps the names, because programs match them.
-var titles = map[string]string{"Rights": "Permissions", "Account": "Service account"}
-
-// WriteText writes the results in three columns.
-func WriteText(out io.Writer, results []Result) error {
-	w := text.NewWriter(out)
-	counts := map[Status]int{}
-	title := func(result Result) string { return cmp.Or(titles[result.Check], result.Check) }
-	var shown []Result
-	statusWidth := 0
-	titleWidth := 0
-	for i, result := range results {
-		counts[result.Status]++
-		if result.Detail == withoutKICK {
-			if i < len(results)-1 {
-				continue
-			}
-			result.Check = "Other checks"
-		}
-		shown = append(shown, result)
-		statusWidth = max(statusWidth, len(statusLabels[result.Status]))
-		titleWidth = max(titleWidth, len(title(result)))
-	}
-	for _, result := range shown {
-		label := fmt.Sprintf("%-*s   %-*s   ", statusWidth, statusLabels[result.Status], titleWidth, title(result))
-		w.Parts(label, result.Detail)
-		if result.Fix != "" {
-			w.Parts(strings.Repeat(" ", len(label))+"→ ", result.Fix)
-		}
-	}
-	w.Line("\n%s ok, %s, %s, %d skipped.", textutil.Plural(counts[OK], "check", "checks"),
-		textutil.Plural(counts[Problem], "problem", "problems"), textutil.Plural(counts[Warning], "warning", "warnings"), counts[Skipped])
-	return w.Err()
 }

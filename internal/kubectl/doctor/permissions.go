@@ -76,7 +76,7 @@ const rolesFix = "run helm upgrade with your current chart and values to restore
 // checkPermissions asks the API server whether KICK's service account has the needed permissions.
 func checkPermissions(ctx context.Context, c *checker) {
 	if c.manager == nil {
-		c.report(Skipped, "", "cannot check the permissions of KICK's service account: the check needs KICK's Deployment")
+		c.skipForbidden("", "cannot check the permissions of KICK's service account: the check needs KICK's Deployment")
 		return
 	}
 	if c.manager.WithoutSecrets() {

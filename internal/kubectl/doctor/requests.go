@@ -29,7 +29,7 @@ func checkRequests(ctx context.Context, c *checker) {
 	if err := c.Client.List(ctx, &list, client.InNamespace(c.Scope)); c.reportError(err, "the KickRequests of "+c.scopeName()) {
 		return
 	}
-	anyDown := checkOutages(ctx, c, list.Items)
+	warned := checkOutages(ctx, c, list.Items)
 	checkFlapping(c, list.Items)
 	needAttention := 0
 	waiting := 0
@@ -56,28 +56,31 @@ func checkRequests(ctx context.Context, c *checker) {
 		c.report(Warning, "run kubectl kick status "+c.scopeFlag(), "%s your attention",
 			textutil.Plural(needAttention-maxReportedWorkloads, "more restart needs", "more restarts need"))
 	}
-	if needAttention == 0 && !anyDown {
+	if needAttention == 0 && !warned {
 		c.ok("no restart%s needs your attention; %s waiting", c.inScope(), textutil.Plural(waiting, "restart is", "restarts are"))
 	}
 }
 
-// checkOutages warns of the workloads that are down, which no request shows.
-func checkOutages(ctx context.Context, c *checker, requests []v1alpha1.KickRequest) (anyDown bool) {
+// checkOutages warns of the workloads that are down and the Pods that fail, which no request shows.
+func checkOutages(ctx context.Context, c *checker, requests []v1alpha1.KickRequest) (warned bool) {
 	resolver := &facts.Resolver{
 		Cache: inspect.ReadablePolicies(c.Client), Workloads: &workload.Client{Live: c.Client}, OwnNamespace: c.Namespace,
 	}
-	down, err := resolver.Outages(ctx, c.Scope, requests)
-	down = slices.DeleteFunc(down, func(w *workload.Workload) bool { return !c.watches(w.Key.Namespace) })
-	for _, w := range down[:min(len(down), maxReportedWorkloads)] {
-		found := outage.Of(w.Key)
-		c.report(Warning, found.Advice().String(), "%s", found.Message())
+	suspects, listErr := outage.Suspects(ctx, resolver, c.Scope, requests, c.Now())
+	suspects = slices.DeleteFunc(suspects, func(s outage.Suspect) bool { return !c.watches(s.Key.Namespace) })
+	found, err := outage.Check(ctx, c.Client, suspects, c.Now())
+	for _, w := range found.Down[:min(len(found.Down), maxReportedWorkloads)] {
+		c.report(Warning, w.Advice().String(), "%s", w.Message())
 	}
-	if more := len(down) - maxReportedWorkloads; more > 0 {
+	if more := len(found.Down) - maxReportedWorkloads; more > 0 {
 		c.report(Warning, "run kubectl kick scan "+c.scopeFlag()+" -o json", "%s down",
 			textutil.Plural(more, "more workload is", "more workloads are"))
 	}
-	c.reportError(err, "whether a workload"+c.inScope()+" is down")
-	return len(down) > 0
+	for _, pod := range found.Failing[:min(len(found.Failing), maxReportedWorkloads)] {
+		c.report(Warning, pod.Advice().String(), "%s", pod.Detail)
+	}
+	c.reportError(cmp.Or(listErr, err), "whether a workload"+c.inScope()+" is down")
+	return len(found.Down)+len(found.Failing) > 0
 }
 
 // checkFlapping names the writers of the sources that have made a minimum interval grow. It reports only an interval that a restart still

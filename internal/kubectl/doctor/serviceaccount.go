@@ -62,7 +62,7 @@ func checkServiceAccount(ctx context.Context, c *checker) {
 // cannot be checked.
 func (c *checker) serviceAccountClient(ctx context.Context, subject string) client.Client {
 	if c.manager == nil {
-		c.report(Skipped, "", "cannot check %s: the check needs KICK's Deployment", subject)
+		c.skipForbidden("", "cannot check "+subject+": the check needs KICK's Deployment")
 		return nil
 	}
 	// The new client replaces the user of --as, so that user's permission has to be checked first.
@@ -75,8 +75,7 @@ func (c *checker) serviceAccountClient(ctx context.Context, subject string) clie
 		return nil
 	}
 	if !review.Status.Allowed {
-		c.report(Skipped, "as an administrator, run: kubectl kick doctor", "cannot check %s: you may not impersonate %s",
-			subject, c.serviceAccountUser())
+		c.skipForbidden(askAdministrator, "cannot check "+subject+": you may not impersonate "+c.serviceAccountUser())
 		return nil
 	}
 	account, err := c.Impersonate(c.serviceAccountUser())

@@ -5,6 +5,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
@@ -15,7 +19,7 @@ func (r Report) withOutage(answer Answer) Answer {
 		return answer
 	}
 	answer.State = "is down, and " + answer.State
-	answer.Why = textutil.JoinParts("the workload has no available Pod", answer.Why)
+	answer.Why = textutil.JoinParts("the workload has no working Pod", answer.Why)
 	idle := r.Decision.Action == ActionNothing && r.Decision.Phase != string(v1alpha1.PhaseFailed)
 	switch {
 	case r.Problem != "":
@@ -30,5 +34,27 @@ func (r Report) withOutage(answer Answer) Answer {
 		}
 		answer.ToDo = slices.Concat(look, advice.Say(fixValue))
 	}
+	if r.Problem == "" && r.podToDelete != "" {
+		pod := advice.In(r.Namespace, "pod/"+r.podToDelete)
+		answer.ToDo = slices.Concat(answer.ToDo, advice.Delete.On(pod, "or, to replace only this failing Pod by one with the current values"))
+	}
 	return answer
+}
+
+// podThatTheChangeMayFix is the way out of an outage for a user who may not override. It is empty unless a new Pod can start.
+func (r Report) podThatTheChangeMayFix(explanation request.Explanation) string {
+	cannotStart := func(block *gate.Block) bool {
+		return block.Wait == requeststatus.MissingSource || block.Wait == requeststatus.PodSecurity
+	}
+	endsSoon := r.step.Block.EndsSoon() && len(r.step.Block.Later) == 0
+	if r.troubledPod == nil || endsSoon || slices.ContainsFunc(r.step.Block.All(), cannotStart) {
+		return ""
+	}
+	lacksChange := explanation.RequiredResults().OfValues().AnyPod(func(pod freshness.PodResult) bool {
+		return pod.Name == r.troubledPod.Name && pod.Reason == freshness.ScheduledBeforeChange
+	})
+	if !lacksChange {
+		return ""
+	}
+	return r.troubledPod.Name
 }

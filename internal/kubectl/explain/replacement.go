@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -60,7 +61,19 @@ func (r Report) withFailures(steps advice.Steps) advice.Steps {
 		return steps
 	}
 	isRepeated := func(step advice.Step) bool { return slices.Contains(r.failures, step) }
-	return slices.Concat(steps[:first], r.failures, slices.DeleteFunc(slices.Clone(steps[first:]), isRepeated))
+	rest := slices.DeleteFunc(slices.Clone(steps[first:]), isRepeated)
+	if r.step.Block != nil && r.step.Block.Row().EndsWithTime && !r.Down { // Mere waiting would roll the value out.
+		rest = append(advice.Say(fixValue+" before KICK restarts the workload"), rest.For("otherwise")...)
+	}
+	return slices.Concat(steps[:first], r.failures, rest)
+}
+
+// beforeManaging adds the warnings to a step that lets KICK restart a workload without a policy.
+func (in Input) beforeManaging(step string) advice.Steps {
+	return replacement.Unmanaged{
+		Key: workload.Key{Namespace: in.Namespace, Kind: in.Kind, Name: in.Name}, State: in.Facts.Rollout, Pods: in.Facts.Pods,
+		Changes: in.LastWrites, FailingPods: in.FailingPods, Now: in.Now,
+	}.Before(advice.Say(step))
 }
 
 // withPause adds to the advice for an override that it would restart nothing yet.

@@ -21,8 +21,12 @@ import (
 // gatherForAdvice also finds the failing Pods of the namespace, if the workload has a Pod that is older than a change.
 func (i *Inspector) gatherForAdvice(ctx context.Context, target *workload.Workload) (explain.Input, error) {
 	input, err := i.gather(ctx, target, i.askInPlaceOfLedger(ctx, target))
+	changes := input.Facts.Changes
+	if !input.Facts.Policy.Managed() {
+		changes = input.LastWrites
+	}
 	lacksChange := slices.ContainsFunc(input.Facts.References, func(reference sourceref.Reference) bool {
-		return freshness.ReadBefore(reference.Source, input.Facts.Changes[reference.Source], input.Facts.Pods)
+		return freshness.ReadBefore(reference.Source, changes[reference.Source], input.Facts.Pods)
 	})
 	if err != nil || !lacksChange || i.isPreview() {
 		return input, err
@@ -42,7 +46,7 @@ func (i *Inspector) listFailingPods(ctx context.Context) error {
 	})
 	err := pages.EachListItem(ctx, metav1.ListOptions{}, func(item runtime.Object) error {
 		pod, runs := freshness.PodOf(item.(*corev1.Pod))
-		if fails := pod.Failing || pod.CrashLooping(i.cluster.Now()); runs && fails && !pod.Terminating() && pod.NodeLostAt.IsZero() {
+		if runs && pod.Fails(i.cluster.Now()) && pod.NodeLostAt.IsZero() {
 			i.failingPods = append(i.failingPods, pod)
 		}
 		return nil

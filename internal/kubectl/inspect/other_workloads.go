@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/slot"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
 // otherRequests are the requests that the user may see.
@@ -39,7 +40,7 @@ func (r *factReader) checkConcurrency(ctx context.Context, g *facts.Gathering) (
 		quoted = r.request.Status.Ready().Message
 	}
 	if r.others.onlyIn != "" {
-		r.note("restarts in other namespaces: you may not list kickrequests there, so only the KickRequest can show a wait for them")
+		r.note("%s", explain.OtherNamespacesForbidden)
 		if quoted != "" {
 			return quoted, nil
 		}

@@ -42,6 +42,14 @@ func (r *records) changesOfAnyKey(namespace string, observed *assess.Observed) f
 	return last
 }
 
+func (r *records) lastWrites() freshness.Changes {
+	writes := freshness.Changes{}
+	for name, metadata := range r.written {
+		writes[name] = source.LastWrite(metadata)
+	}
+	return writes
+}
+
 // Get implements facts.Records. It uses the ledger, or else KICK's answer, or else the request.
 func (r *records) Get(key source.Key) *sourcerecord.Record {
 	if r.answer != nil {

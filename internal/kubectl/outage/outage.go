@@ -1,7 +1,8 @@
-// Package outage words the warning about a workload that is down, for every command. requeststatus.IsOutage decides.
+// Package outage finds and words the warnings about a workload that is down or has a failing Pod. serving.Of decides what is down.
 package outage
 
 import (
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/textutil"
@@ -16,9 +17,16 @@ type Workload struct {
 // Of names a workload.
 func Of(key workload.Key) Workload { return Workload{key.Namespace, key.ID().String()} }
 
+// Concerns reports whether a command warns of a workload unasked. A request counts without a policy, because the user may not see every
+// policy. The status may be nil.
+func Concerns(managed bool, status *v1alpha1.KickRequestStatus) bool {
+	hasRequest := status != nil && status.Ready().Reason != v1alpha1.ReasonNotManaged
+	return managed || hasRequest
+}
+
 // Message says what is the case.
 func (w Workload) Message() string {
-	return w.Name + " in namespace " + w.Namespace + " is down: it has no available Pod"
+	return w.Name + " in namespace " + w.Namespace + " is down: it has no working Pod"
 }
 
 // Advice leads to the cause and the fix.
@@ -36,6 +44,18 @@ func Warnings(down []Workload) (warnings []string) {
 	}
 	if more := len(down) - maxWarnings; more > 0 {
 		warnings = append(warnings, textutil.Plural(more, "more workload is", "more workloads are")+" down, and scan -o json lists all")
+	}
+	return warnings
+}
+
+// Warnings is the function Warnings for all findings.
+func (f Findings) Warnings() []string {
+	warnings := Warnings(f.Down)
+	for _, pod := range f.Failing[:min(len(f.Failing), maxWarnings)] {
+		warnings = append(warnings, textutil.JoinParts(pod.Detail, pod.Advice().String()))
+	}
+	if more := len(f.Failing) - maxWarnings; more > 0 {
+		warnings = append(warnings, textutil.Plural(more, "more workload has", "more workloads have")+" such a Pod")
 	}
 	return warnings
 }

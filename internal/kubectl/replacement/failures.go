@@ -2,7 +2,6 @@ package replacement
 
 import (
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -99,10 +98,8 @@ func (in Input) otherFailingPod(changes freshness.Changes) string {
 		if slices.ContainsFunc(in.Facts.Pods, func(own freshness.Pod) bool { return own.Name == pod.Name }) {
 			continue
 		}
-		for source, changedAt := range changes {
-			if len(pod.RefsTo(source)) > 0 && !pod.ScheduledAt.Before(changedAt.Truncate(time.Second)) {
-				return pod.Name
-			}
+		if _, has := pod.FirstOf(changes); has {
+			return pod.Name
 		}
 	}
 	return ""

@@ -1,6 +1,6 @@
-// Package replacement is the one place that advises a user to replace the ready Pods of a managed workload. No check of the gate stops
-// such a step, so Advise runs the checks when the user asks. Text that is stored, or written without these facts, sends the user to
-// explain. The linter refuses this advice in other packages.
+// Package replacement is the one place that advises a user to replace the ready Pods of a workload. No check of the gate stops such a
+// step, so Advise runs the checks when the user asks. Text that is stored, or written without these facts, sends the user to explain.
+// The linter refuses this advice in other packages.
 package replacement
 
 import (
@@ -84,17 +84,16 @@ func Advise(in Input, method Method) advice.Steps {
 	case warnings != nil:
 		step = step.For("only if you accept that")
 	}
-	return slices.Concat(warnings, unchecked(in, input, warnings), step, caution(in))
+	return slices.Concat(warnings, unchecked(in, input, warnings), step, caution(in.Kind, in.Facts.Rollout, len(in.Facts.Pods)))
 }
 
 // caution is for a replacement in which no rolling update keeps a ready Pod. That also deploys any change of the Pod template.
-func caution(in Input) advice.Steps {
-	state := in.Facts.Rollout
+func caution(kind v1alpha1.WorkloadKind, state rollout.State, pods int) advice.Steps {
 	var text string
 	switch byUser := state.OnDelete || state.Partitioned; {
-	case !workload.BuiltIn(in.Kind), state.Down():
+	case !workload.BuiltIn(kind), state.Down():
 		return nil
-	case byUser && len(in.Facts.Pods) > 1:
+	case byUser && pods > 1:
 		text = "take one old Pod at a time, and go on once its replacement is ready"
 	case byUser:
 		text = "it has only one Pod, so it is down until the replacement is ready"
@@ -114,13 +113,13 @@ func (m Method) step(in Input) advice.Steps {
 		if in.Explanation.TemplateUsedElsewhere {
 			return deleteOwnPods(facts.Namespace, facts.Name)
 		}
-		return Deletion(facts.Target)
+		return deletion(facts.Target)
 	case DeleteReferencedPods:
 		return deleteOwnPods(facts.Namespace, facts.Referenced.Name)
 	case LowerPartition:
 		return replacing("lower the partition of " + facts.Target)
 	case RestartDirectly:
-		return DirectRestart(workload.Key{Namespace: facts.Namespace, Kind: in.Kind, Name: facts.Name}, facts.Rollout)
+		return directRestart(workload.Key{Namespace: facts.Namespace, Kind: in.Kind, Name: facts.Name}, facts.Rollout)
 	case ResumeAndRequest:
 		return advice.Action{First: resume, Verb: advice.Restart.Verb, Roles: advice.Editors, ReplacesPods: true}.On(target, "")
 	default:
@@ -137,14 +136,12 @@ func replacing(text string) advice.Steps {
 func deleteOwnPods(namespace, deployment string) advice.Steps {
 	name := textutil.ObjectName(v1alpha1.Deployment, deployment)
 	scale := advice.Action{Verb: "kubectl scale", Flags: "--replicas=0", Roles: advice.Editors, ReplacesPods: true}
-	return append(Deletion(name), scale.On(advice.In(namespace, name), "if the Rollout can serve alone, to remove those Pods for good")...)
+	return append(deletion(name), scale.On(advice.In(namespace, name), "if the Rollout can serve alone, to remove those Pods for good")...)
 }
 
-// Deletion is the step without any check. The linter allows it outside this package only for a workload that no policy selects.
-func Deletion(name string) advice.Steps { return replacing("delete the Pods of " + name) }
+func deletion(name string) advice.Steps { return replacing("delete the Pods of " + name) }
 
-// DirectRestart is like Deletion, for a workload whose controller replaces its Pods.
-func DirectRestart(key workload.Key, state rollout.State) advice.Steps {
+func directRestart(key workload.Key, state rollout.State) advice.Steps {
 	name := key.ID().String()
 	if !workload.BuiltIn(key.Kind) {
 		name = key.Name

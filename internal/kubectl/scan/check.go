@@ -27,7 +27,9 @@ type checker struct {
 	// requested holds the changes that the requests of each namespace name.
 	requested map[string]freshness.Changes
 	// stalled holds the requests of each namespace that need a person.
-	stalled       map[string][]*v1alpha1.KickRequest
+	stalled map[string][]*v1alpha1.KickRequest
+	// failingPods holds the failing Pods of each namespace.
+	failingPods   map[string][]freshness.Pod
 	manualReaders []string
 }
 
@@ -60,9 +62,11 @@ func (i *inventory) check() *Report {
 			c.history(key.Namespace, named)
 		}
 	}
-	for _, o := range i.withPods() {
+	owners := i.withPods()
+	c.failingPods = failingPodsOf(owners, i.now)
+	for _, o := range owners {
 		c.checkOwner(o)
-		step := manualStep{Restart: i.howToReplace(o)}
+		step := manualStep{Restart: c.howToReplace(o)}
 		if o.workload != nil {
 			step.key = o.workload.Key
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/advice"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
 	"github.com/kick-dev/kick/internal/core/sourceref"
 )
@@ -134,7 +135,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"a dry run":                     {[]edit{managed, func(f *fixture) { f.policy.Spec.DryRun = true }}, "nothing: its policy is in dry-run mode", "somebody has to restart the workload" + checkFirst},
 		"a pause":                       {[]edit{managed, func(f *fixture) { f.web.Spec.Paused = true }}, "nothing: it is paused", "somebody has to resume the Deployment" + checkFirst},
 		"an ignored source":             {[]edit{managed, ignored}, "nothing: the Secret has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
-		"a deleted source":              {[]edit{managed, deleted}, "nothing: the Secret is missing", "create secret/db with the values that are valid now, or remove it from deployment/web"},
+		"a deleted source":              {[]edit{managed, deleted}, "nothing: the Secret is missing", "create secret/db with the values that are valid now; " + requeststatus.DropReference},
 		"a terminating Pod":             {[]edit{terminating}, "the termination of its old Pods", "kubectl kick wait secret/db -n shop"},
 		"a stalled request":             {[]edit{managed, stalled}, "nothing: KICK's restart is stalled (CanaryFailed)", "kubectl kick explain deployment/web -n shop"},
 		"a key that only the Pod reads": {[]edit{managed, movedKey}, "nothing: KICK only tracks the keys that the current Pod template reads", "finish the rollout of deployment/web"},

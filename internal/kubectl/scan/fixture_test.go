@@ -80,6 +80,9 @@ func newFixture(edits ...edit) *fixture {
 	for _, apply := range append([]edit{scheduled(100), ownedBy("apps/v1", "ReplicaSet", "set")}, edits...) {
 		apply(f)
 	}
+	if statuses := f.pod.Status.ContainerStatuses; len(statuses) == 1 && statuses[0].State.Running != nil {
+		f.pod.Status.Conditions = append(f.pod.Status.Conditions, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue})
+	}
 	f.web.Spec.Template.Spec = *f.pod.Spec.DeepCopy()
 	if f.template != nil {
 		f.template(&f.web.Spec.Template.Spec)

@@ -57,26 +57,28 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 	partitioned := asStatefulSet(appsv1.StatefulSetUpdateStrategy{
 		Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(1))},
 	})
-	ready := func(f *fixture) {
+	single := func(f *fixture) {
 		ofTwo := f.target
 		f.target = func(d *appsv1.Deployment) client.Object {
 			set := ofTwo(d).(*appsv1.StatefulSet)
 			set.Spec.Replicas = new(int32(1))
 			return set
 		}
-		f.pod.Status.Conditions = append(f.pod.Status.Conditions, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue})
+	}
+	unready := func(f *fixture) {
+		f.pod.Status.Conditions = append(f.pod.Status.Conditions, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse})
 	}
 	followsRollouts := func(f *fixture) { f.policy.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout} }
 	for name, tc := range map[string]struct {
 		edits         []edit
 		summary, next string
 	}{
-		"OnDelete":                       {[]edit{managed, onDelete, ready}, "nothing: its update strategy is OnDelete", "somebody has to delete the old Pods"},
-		"OnDelete without a policy":      {[]edit{onDelete, ready}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
+		"OnDelete":                       {[]edit{managed, onDelete, single}, "nothing: its update strategy is OnDelete", "somebody has to delete the old Pods"},
+		"OnDelete without a policy":      {[]edit{onDelete, single}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
 		"that with a missing Pod":        {[]edit{onDelete}, "nothing: its update strategy is OnDelete", "keep the ready Pods"},
 		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: its rolling update partition excludes some Pods", "somebody has to lower the partition"},
 		"a Rollout that no policy lists": {[]edit{managed, asArgoRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
-		"a managed Rollout that is down": {[]edit{managed, asArgoRollout, followsRollouts}, "KICK", "kubectl kick explain rollout/web"},
+		"a managed Rollout that is down": {[]edit{managed, asArgoRollout, followsRollouts, unready}, "KICK", "kubectl kick explain rollout/web"},
 		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "somebody has to delete the old Pods"},
 		"a cluster policy":               {[]edit{managed, underClusterPolicy("prod")}, "KICK", "kubectl kick wait secret/db"},
 		"one for other namespaces":       {[]edit{managed, underClusterPolicy("test")}, "nothing: KICK does not manage it", "kubectl rollout restart"},

@@ -8,10 +8,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/internal/cluster/moment"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/progress"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/replacement"
@@ -29,54 +29,46 @@ type manualStep struct {
 }
 
 // replacedBy returns the remedy for a method, without a summary.
-func (i *inventory) replacedBy(o *owner, method replacement.Method) Restart {
-	mayBeManaged := o.effective.Managed() || len(i.forbiddenPolicyReads) > 0
-	if mayBeManaged && !i.kickAbsent() {
+func (c *checker) replacedBy(o *owner, method replacement.Method) Restart {
+	mayBeManaged := o.effective.Managed() || len(c.forbiddenPolicyReads) > 0
+	if mayBeManaged && !c.kickAbsent() {
 		return Restart{Remedy: method.Pointer(o.target()), method: method}
 	}
-	return Restart{Remedy: o.withoutPolicy(method, i.now)}
-}
-
-// withoutPolicy is the remedy for a workload that has no gate.
-//
-//nolint:forbidigo // No policy selects the workload.
-func (o *owner) withoutPolicy(method replacement.Method, now time.Time) advice.Steps {
-	state := o.workload.RolloutState()
-	pods := &progress.Rollout{State: state, Snapshot: freshness.Snapshot{Pods: o.pods}, Now: now}
-	unready := slices.ContainsFunc(o.pods, func(pod freshness.Pod) bool { return pod.NotReady })
-	incomplete := unready || len(o.pods) < int(state.Replicas)
-	switch blocking := pods.PodBlockingRecreate(); {
-	case method == replacement.DeletePods && incomplete: // While one Pod is missing, Kubernetes may not replace the next either.
-		return advice.Explain.On(o.target(), "keep the ready Pods until you know why another is missing or not ready; to find out")
-	case method == replacement.DeletePods:
-		return replacement.Deletion(o.String())
-	case blocking != nil:
-		return advice.Say("check the node of pod/" + blocking.Name + " before you restart, because Recreate starts no Pod until it is gone")
-	default:
-		return replacement.DirectRestart(o.workload.Key, state)
+	unmanaged := replacement.Unmanaged{
+		Key: o.workload.Key, State: o.workload.RolloutState(), Pods: o.pods, Changes: freshness.Changes{},
+		FailingPods: c.failingPods[o.namespace], Now: c.now,
 	}
+	for _, reference := range o.references {
+		key := source.Key{Namespace: o.namespace, Source: reference.Source}
+		if h := c.histories[key]; h != nil {
+			unmanaged.Changes[reference.Source] = h.Time()
+		} else if metadata := c.metadata(key); metadata != nil {
+			unmanaged.Changes[reference.Source] = source.LastWrite(metadata)
+		}
+	}
+	return Restart{Remedy: unmanaged.Advise(method)}
 }
 
-func (i *inventory) paused(o *owner) Restart {
-	return i.replacedBy(o, replacement.Resume).because("it is paused")
+func (c *checker) paused(o *owner) Restart {
+	return c.replacedBy(o, replacement.Resume).because("it is paused")
 }
 
-func (i *inventory) partitioned(o *owner) Restart {
-	return i.replacedBy(o, replacement.LowerPartition).because("its rolling update partition excludes some Pods")
+func (c *checker) partitioned(o *owner) Restart {
+	return c.replacedBy(o, replacement.LowerPartition).because("its rolling update partition excludes some Pods")
 }
 
 // howToReplace is the remedy of Report.HowToReplace.
-func (i *inventory) howToReplace(o *owner) Restart {
+func (c *checker) howToReplace(o *owner) Restart {
 	if o.workload == nil {
 		return Restart{Remedy: o.otherRestart().Remedy}
 	}
 	switch state := o.workload.RolloutState(); {
 	case o.templateUser != "", state.OnDelete:
-		return i.replacedBy(o, replacement.DeletePods)
-	case state.Partitioned, !o.effective.Managed(), o.effective.DryRun(), i.kickAbsent(), i.kickDown():
-		return i.replacedBy(o, replacement.RestartDirectly)
+		return c.replacedBy(o, replacement.DeletePods)
+	case state.Partitioned, !o.effective.Managed(), o.effective.DryRun(), c.kickAbsent(), c.kickDown():
+		return c.replacedBy(o, replacement.RestartDirectly)
 	case state.Paused:
-		return i.replacedBy(o, replacement.ResumeAndRequest)
+		return c.replacedBy(o, replacement.ResumeAndRequest)
 	default:
 		return Restart{Remedy: o.run(advice.Restart)}
 	}
@@ -182,4 +174,17 @@ func (r *Report) gatherAdvice(ctx context.Context, cluster *connection.Cluster, 
 		}
 	}
 	return advisers
+}
+
+// failingPodsOf returns the failing Pods of each namespace, apart from those whose node is down.
+func failingPodsOf(owners []*owner, now time.Time) map[string][]freshness.Pod {
+	failing := map[string][]freshness.Pod{}
+	for _, o := range owners {
+		for _, pod := range o.pods {
+			if pod.Fails(now) && pod.NodeLostAt.IsZero() {
+				failing[o.namespace] = append(failing[o.namespace], pod)
+			}
+		}
+	}
+	return failing
 }

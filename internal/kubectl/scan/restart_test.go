@@ -42,7 +42,7 @@ func TestTheRemedyWorksAndBringsNoOldValueBack(t *testing.T) {
 		want  string
 	}{
 		"a Job's Secret is deleted":             {[]edit{deleted, ownedBy("batch/v1", "Job", "export")}, "let job/export finish, or delete it"},
-		"a Deployment's is":                     {[]edit{deleted}, "create secret/db with the values that are valid now, or remove it from deployment/web"},
+		"a Deployment's is":                     {[]edit{deleted}, "create secret/db with the values that are valid now; " + requeststatus.DropReference},
 		"its template has moved on":             {[]edit{deleted, switched, paused}, "finish the rollout of deployment/web"},
 		"kubectl restarts no paused Deployment": {[]edit{paused}, "kubectl rollout resume deployment/web -n shop && " + restart},
 		"KICK restarts nothing in a dry run":    {[]edit{managed, ignored, dryRun}, "somebody has to restart the workload" + checkFirst},

@@ -6,19 +6,27 @@ import (
 	"time"
 )
 
-// noSilentOutage: each command and the gauge report a workload that is down, and none that serves. Only explain has to report a workload
-// whose last restart has succeeded.
+const (
+	// patience is how long a healthy Pod may take to become ready, and longestStart how long any Pod may.
+	patience, longestStart = 2 * time.Minute, 5 * time.Minute
+	// betweenCrashes is how long a Pod that has crashed has to be ready before it certainly serves.
+	betweenCrashes = time.Minute
+)
+
+// noSilentOutage: each command and the gauge report a workload that is down, and none that serves or has a healthy start.
 func (t *Trace) noSilentOutage() (broken []string) {
 	for _, q := range t.Questions {
 		for _, report := range q.Reports {
-			due := report.Command == Explain || !t.restartSucceeded(q.Subject, q.At)
+			fail := func(is, says string) {
+				broken = append(broken, fmt.Sprintf("No silent outage: %s %s at %s, and %s %s", q.Name, is, clock(q.At), report.Command, says))
+			}
 			switch {
-			case !report.Down && due && t.isDown(q.Workload, q.At):
-				broken = append(broken, fmt.Sprintf("No silent outage: %s is down at %s, and %s does not say so",
-					q.Name, clock(q.At), report.Command))
+			case !report.Down && t.isDown(q.Workload, q.At):
+				fail("is down", "does not say so")
 			case report.Down && t.serves(q.Workload, q.At):
-				broken = append(broken, fmt.Sprintf("No silent outage: %s serves at %s, and %s says that it is down",
-					q.Name, clock(q.At), report.Command))
+				fail("serves", "says that it is down")
+			case report.Down && t.startsWell(q.Workload, q.At):
+				fail("is starting", "says that it is down")
 			}
 		}
 	}
@@ -34,10 +42,10 @@ func (t *Trace) checkScrape(scrape Scrape) (broken []string) {
 	var namespaces []string
 	for _, s := range scrape.All {
 		namespaces = append(namespaces, s.Namespace)
-		if t.isDown(s.Workload, scrape.At) && !t.restartSucceeded(s, scrape.At) {
+		if t.isDown(s.Workload, scrape.At) {
 			least[s.Namespace]++
 		}
-		if !t.serves(s.Workload, scrape.At) {
+		if !t.serves(s.Workload, scrape.At) && !t.startsWell(s.Workload, scrape.At) {
 			most[s.Namespace]++
 		}
 	}
@@ -51,36 +59,60 @@ func (t *Trace) checkScrape(scrape Scrape) (broken []string) {
 	return broken
 }
 
-// Outages counts the questions about a workload that every command had to report.
-func (t *Trace) Outages() (n int) {
+// Outages counts the questions about a workload that every command had to report, and those about a healthy start.
+func (t *Trace) Outages() (down, starting int) {
 	for _, q := range t.Questions {
-		if t.isDown(q.Workload, q.At) && !t.restartSucceeded(q.Subject, q.At) {
-			n++
+		if t.isDown(q.Workload, q.At) {
+			down++
+		} else if t.startsWell(q.Workload, q.At) {
+			starting++
 		}
 	}
-	return n
+	return down, starting
 }
 
-func (t *Trace) restartSucceeded(s Subject, at time.Time) bool {
-	return t.lately(at).has(s.SuccessShownAt) || t.count(s.Name, t.lately(at), DeletedRequest) > 0
-}
-
-// isDown reports whether a workload has wanted Pods lately, and none has been ready.
+// isDown reports whether a workload wants Pods, none has been ready lately, and one of them is evidently not just starting.
 func (t *Trace) isDown(w Workload, at time.Time) bool {
-	during := t.lately(at)
-	wanted := slices.ContainsFunc(running(w.Pods), func(p Pod) bool { return !p.ScheduledAt.IsZero() && p.ScheduledAt.Before(during.from) })
-	return w.WantsPods && wanted && !slices.ContainsFunc(t.Serving, func(s *Serving) bool {
-		over := !s.Until.IsZero() && s.Until.Before(during.from)
-		return s.Workload == w.Name && !s.From.After(at) && !over
+	from := t.lately(at).from
+	inTrouble := func(p Pod) bool {
+		failedAt, fails := t.FailedStarts[p.UID]
+		neverReady := fails && from.Sub(failedAt) > patience
+		scheduled := !p.ScheduledAt.IsZero() && p.ScheduledAt.Before(from)
+		shown := p.Crashed || p.WasReady || neverReady || from.Sub(p.ScheduledAt) > longestStart+patience
+		return scheduled && shown
+	}
+	return w.WantsPods && slices.ContainsFunc(running(w.Pods), inTrouble) && !t.servedDuring(w, t.lately(at))
+}
+
+func (t *Trace) servedDuring(w Workload, during span) bool {
+	return slices.ContainsFunc(t.Serving, func(s *Serving) bool {
+		lasts := s.Until.IsZero() || !s.Until.Before(during.from)
+		return s.Workload == w.Name && lasts && !s.From.After(during.until)
 	})
 }
 
-// serves reports whether one Pod has been ready all the time lately. A ready Pod that terminates, or has lost its node, leaves that open.
+// serves reports whether one Pod has been ready all the time lately, and for longer than between two crashes. A ready Pod that terminates,
+// or has lost its node, leaves that open.
 func (t *Trace) serves(w Workload, at time.Time) bool {
-	during := t.lately(at)
+	from := t.lately(at).from
 	doubtful := slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.NodeDown || p.Terminating })
 	return !doubtful && slices.ContainsFunc(t.Serving, func(s *Serving) bool {
 		lasts := s.Until.IsZero() || s.Until.After(at)
-		return s.Workload == w.Name && s.From.Before(during.from) && lasts
+		proven := !s.AfterCrash || from.Sub(s.From) > betweenCrashes
+		return s.Workload == w.Name && s.From.Before(from) && lasts && proven
 	})
+}
+
+// startsWell reports whether a workload has no ready Pod, and its Pods are young and sound, or have only just stopped serving.
+func (t *Trace) startsWell(w Workload, at time.Time) bool {
+	young := at.Add(-patience + settleTime)
+	starting := running(w.Pods)
+	unsound := func(p Pod) bool {
+		return p.WasReady || p.Crashed || p.NodeDown || p.CannotStart || p.CreatedAt.Before(young)
+	}
+	if len(starting) > 0 {
+		return !slices.ContainsFunc(starting, unsound)
+	}
+	stopsWell := !slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.NodeDown || p.DeletedAt.Before(young) })
+	return len(w.Pods) > 0 && stopsWell
 }

@@ -58,6 +58,9 @@ type Manager struct {
 	// working is true until no job is due. The worker hands control back to the event queue through yield.
 	working bool
 	yield   chan struct{}
+	// scraping is true during a scrape. Its reads meet no fault, so that a history is the same without it.
+	scraping    bool
+	ScrapeReads int
 
 	// sendMutex serializes the reads that one reconcile makes concurrently.
 	sendMutex               sync.Mutex

@@ -176,7 +176,7 @@ type withoutInstallation struct{ client.WithWatch }
 
 func (w withoutInstallation) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	simulated := []string{
-		"KickRequest", "KickPolicy", "ClusterKickPolicy", "Deployment", "StatefulSet", "DaemonSet", "Rollout", "ReplicaSet",
+		"KickRequest", "KickPolicy", "ClusterKickPolicy", "Deployment", "StatefulSet", "DaemonSet", "Rollout", "ReplicaSet", "Pod",
 	}
 	in := (&client.ListOptions{}).ApplyOptions(options).Namespace
 	if in == simulator.KickNamespace || !slices.Contains(simulated, simulator.KindOf(list)) {
@@ -205,6 +205,8 @@ func (m *Manager) Scrape() {
 	if m.working {
 		return
 	}
+	m.scraping = true
+	defer func() { m.scraping = false }()
 	down := map[string]int{}
 	for _, family := range must.Value(m.registry.Gather()) {
 		for _, metric := range family.Metric {

@@ -164,6 +164,13 @@ func (p *Pod) ShowsCrash() bool {
 	return slices.ContainsFunc(p.published, func(shown containerState) bool { return shown.Restarts > 0 })
 }
 
+// showsStartError reports whether the Pod's status has a container that lacks its image, a source or a key.
+func (p *Pod) showsStartError() bool {
+	return slices.ContainsFunc(p.published, func(shown containerState) bool {
+		return shown.waitingReason == "ImagePullBackOff" || shown.waitingReason == "CreateContainerConfigError"
+	})
+}
+
 // blocksStatefulSet reports whether a broken Pod stops all updates of its StatefulSet, including the update of that Pod. Kubernetes does
 // that under the default podManagementPolicy, until the Pod becomes ready or somebody deletes it.
 func (p *Pod) blocksStatefulSet() bool {

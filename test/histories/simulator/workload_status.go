@@ -55,6 +55,7 @@ func (w *Workload) writeStatus(current *revision) {
 	}
 	if status != w.status {
 		w.status = status
+		w.statusAt = w.Cluster.Now
 		w.Cluster.Logf("%s: %d of %d, %d updated, %d ready, complete %v%s",
 			w.Key, status.replicas, status.desired, status.updated, status.ready, w.completed, status.replicaSets)
 		w.Store()

@@ -1,0 +1,91 @@
+// Package serving says whether a workload is in an outage. It goes by the Pods, because the status of a workload can count a Pod that is
+// gone or is between two crashes, and does not tell a healthy start from a failure. No restart depends on it.
+package serving
+
+import (
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/timeutil"
+)
+
+// Level says how a workload is doing.
+type Level int
+
+// The levels.
+const (
+	// Up: a Pod serves, or the workload wants none.
+	Up Level = iota
+	// Starting: no Pod serves yet, and nothing shows trouble.
+	Starting
+	// Down is an outage.
+	Down
+)
+
+const (
+	// maxPending is how long a Pod may wait for a node, a volume or an image, and how long the last old Pod may take to stop.
+	maxPending = 5 * time.Minute
+	// maxWithoutPods is how long a controller may take to create a Pod.
+	maxWithoutPods = 2 * time.Minute
+)
+
+// Workload is the part of a workload that Of needs.
+type Workload struct {
+	rollout.State
+	// StatusAt is when its controller last wrote the status. It is zero if that is unknown, or if the status is older than the spec.
+	StatusAt time.Time
+}
+
+// Of is the one definition of an outage.
+func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
+	if w.Replicas == 0 || For(w.State, pods, now, 0) {
+		return Up
+	}
+	var live int
+	var stoppedAt time.Time
+	for i := range pods {
+		switch pod := &pods[i]; {
+		case !takesTraffic(w.State, pod):
+		case pod.Terminating():
+			stoppedAt = timeutil.Latest(stoppedAt, pod.GracePeriodStart)
+		case isTroubled(pod, now):
+			return Down
+		default:
+			live++
+		}
+	}
+	lasts := func(since time.Time, limit time.Duration) bool { return !since.IsZero() && now.Sub(since) >= limit }
+	switch {
+	case live > 0:
+		return Starting
+	case w.PodsRefused, w.RevisionRefused, lasts(stoppedAt, maxPending):
+		return Down
+	case stoppedAt.IsZero() && lasts(w.StatusAt, maxWithoutPods):
+		return Down
+	default:
+		return Starting
+	}
+}
+
+// For reports whether a Pod that takes traffic has been ready for some time, and is not between two crashes.
+func For(state rollout.State, pods []freshness.Pod, now time.Time, atLeast time.Duration) bool {
+	for i := range pods {
+		pod := &pods[i]
+		ready := !pod.Terminating() && !pod.NotReady && !pod.CrashLooping(now)
+		lasted := atLeast == 0 || now.Sub(pod.StableSince) >= atLeast
+		if ready && lasted && takesTraffic(state, pod) {
+			return true
+		}
+	}
+	return false
+}
+
+func takesTraffic(state rollout.State, pod *freshness.Pod) bool {
+	return state.ActiveReplicaSet == "" || pod.Origin.Controller == state.ActiveReplicaSet
+}
+
+func isTroubled(pod *freshness.Pod, now time.Time) bool {
+	neverStarts := pod.StartedAt.IsZero() && now.Sub(pod.CreatedAt) >= maxPending
+	return pod.Fails(now) || pod.CannotStart || !pod.NodeLostAt.IsZero() || neverStarts
+}

@@ -1,0 +1,129 @@
+package serving_test
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/serving"
+)
+
+var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+func ago(seconds int) metav1.Time {
+	return metav1.NewTime(now.Add(-time.Duration(seconds) * time.Second))
+}
+
+type edit = func(*corev1.Pod)
+
+// pod is created some seconds ago, and waits for its container.
+func pod(age int, edits ...edit) freshness.Pod {
+	p := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{CreationTimestamp: ago(age)},
+		Spec:       corev1.PodSpec{NodeName: "a", Containers: []corev1.Container{{Name: "app"}}},
+		Status: corev1.PodStatus{
+			Conditions:        []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse, LastTransitionTime: ago(age)}},
+			ContainerStatuses: []corev1.ContainerStatus{{Name: "app"}},
+		},
+	}
+	for _, apply := range edits {
+		apply(p)
+	}
+	evidence, _ := freshness.PodOf(p)
+	return evidence
+}
+
+func waiting(reason string) edit {
+	return func(p *corev1.Pod) {
+		p.Status.ContainerStatuses[0].State.Waiting = &corev1.ContainerStateWaiting{Reason: reason}
+	}
+}
+
+func running(seconds int) edit {
+	return func(p *corev1.Pod) {
+		p.Status.ContainerStatuses[0].State.Running = &corev1.ContainerStateRunning{StartedAt: ago(seconds)}
+	}
+}
+
+func ready(seconds int) edit {
+	return func(p *corev1.Pod) {
+		running(seconds)(p)
+		p.Status.ContainerStatuses[0].Ready = true
+		p.Status.Conditions[0] = corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: ago(seconds)}
+	}
+}
+
+func crashedAfter(seconds int) edit {
+	return func(p *corev1.Pod) {
+		status := &p.Status.ContainerStatuses[0]
+		status.RestartCount = 3
+		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: ago(400 + seconds), FinishedAt: ago(400)}
+	}
+}
+
+func stopping(seconds int) edit {
+	return func(p *corev1.Pod) { p.DeletionTimestamp = new(ago(seconds)) }
+}
+
+func of(replicaSet string) edit {
+	return func(p *corev1.Pod) {
+		p.OwnerReferences = []metav1.OwnerReference{{Name: replicaSet, Controller: new(true)}}
+	}
+}
+
+func TestLevel(t *testing.T) {
+	slow := func(p *corev1.Pod) {
+		p.Spec.Containers[0].StartupProbe = &corev1.Probe{PeriodSeconds: 10, FailureThreshold: 30}
+	}
+	unready := func(p *corev1.Pod) { p.Status.Conditions[0].LastTransitionTime = ago(5) }
+	one := serving.Workload{State: rollout.State{Replicas: 1}, StatusAt: ago(3600).Time}
+	justScaled := serving.Workload{State: one.State, StatusAt: ago(1).Time}
+	refused := serving.Workload{State: rollout.State{Replicas: 1, PodsRefused: true}}
+	slowlyAvailable := serving.Workload{State: rollout.State{Replicas: 1, MinReadySeconds: 900}}
+	blueGreen := serving.Workload{State: rollout.State{Replicas: 1, ActiveReplicaSet: "blue"}}
+	crashing := []edit{crashedAfter(40), waiting("CrashLoopBackOff")}
+	type pods = []freshness.Pod
+	twoSets := func(healthy, broken string) pods {
+		return pods{pod(900, of(healthy), ready(800)), pod(900, of(broken), crashedAfter(40), waiting("CrashLoopBackOff"))}
+	}
+	for name, tc := range map[string]struct {
+		workload serving.Workload
+		pods     pods
+		want     serving.Level
+	}{
+		"scaled to zero":                      {serving.Workload{}, pods{pod(900, crashing...)}, serving.Up},
+		"ready, and not yet available":        {slowlyAvailable, pods{pod(30, ready(20))}, serving.Up},
+		"one of two crashes":                  {one, pods{pod(900, crashing...), pod(30, ready(20))}, serving.Up},
+		"ready again after a long run":        {one, pods{pod(9000, crashedAfter(3600), ready(5))}, serving.Up},
+		"ready for a minute after a crash":    {one, pods{pod(900, crashedAfter(40), ready(60))}, serving.Up},
+		"only the preview crashes":            {blueGreen, twoSets("blue", "green"), serving.Up},
+		"no Pod yet":                          {justScaled, nil, serving.Starting},
+		"no Pod, and no status for this spec": {serving.Workload{State: one.State}, nil, serving.Starting},
+		"the old Pod stops":                   {one, pods{pod(9000, ready(8000), stopping(200))}, serving.Starting},
+		"the image is pulled":                 {one, pods{pod(200, waiting("ContainerCreating"))}, serving.Starting},
+		"the program starts":                  {one, pods{pod(110, running(100))}, serving.Starting},
+		"within its startup probe":            {one, pods{pod(400, running(390), slow)}, serving.Starting},
+		"beside a Pod that never stops":       {one, pods{pod(9000, stopping(8000)), pod(5)}, serving.Starting},
+		"a crash loop":                        {one, pods{pod(900, crashing...)}, serving.Down},
+		"ready between two crashes":           {one, pods{pod(900, crashedAfter(40), ready(30))}, serving.Down},
+		"the replacement has yet to serve":    {one, pods{pod(900, crashing...), pod(5)}, serving.Down},
+		"its probe has begun to fail":         {one, pods{pod(900, running(800), unready)}, serving.Down},
+		"it never becomes ready":              {one, pods{pod(130, running(120))}, serving.Down},
+		"beyond its startup probe":            {one, pods{pod(500, running(490), slow)}, serving.Down},
+		"no such image":                       {one, pods{pod(5, waiting("ImagePullBackOff"))}, serving.Down},
+		"a key is missing":                    {one, pods{pod(5, waiting("CreateContainerConfigError"))}, serving.Down},
+		"it never starts":                     {one, pods{pod(300, waiting("ContainerCreating"))}, serving.Down},
+		"the old Pod never stops":             {one, pods{pod(9000, stopping(300))}, serving.Down},
+		"its Pods are refused":                {refused, nil, serving.Down},
+		"no Pod comes":                        {one, nil, serving.Down},
+		"only the preview is ready":           {blueGreen, twoSets("green", "blue"), serving.Down},
+	} {
+		if got := serving.Of(tc.workload, tc.pods, now); got != tc.want {
+			t.Errorf("%s: got level %d, want %d", name, got, tc.want)
+		}
+	}
+}
