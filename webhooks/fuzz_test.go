@@ -26,13 +26,13 @@ func FuzzKickPolicyValidator(f *testing.F) {
 			return // the API server's own business
 		}
 		checked.Namespace = "shop"
-		errs := validatePolicy(&checked)
+		errs := policy.Refusals(&checked)
 		for _, fieldErr := range errs {
 			if fieldErr.Field == "" || fieldErr.Error() == "" {
 				t.Errorf("an error without a path or a message: %#v", fieldErr)
 			}
 		}
-		if added := addedErrors(errs, validatePolicy(checked.DeepCopy())); len(added) > 0 {
+		if added := policy.AddedErrors(errs, policy.Refusals(checked.DeepCopy())); len(added) > 0 {
 			t.Errorf("an update that changes nothing brings %v", added)
 		}
 		parsed, _ := policy.Parse(&checked)

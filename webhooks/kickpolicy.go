@@ -3,7 +3,6 @@ package webhooks
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -48,7 +47,7 @@ func policyHandler(scheme *runtime.Scheme, resolver *facts.Resolver, clock Clock
 
 // ValidateCreate implements admission.Validator.
 func (v *policyValidator[P]) ValidateCreate(ctx context.Context, created P) (admission.Warnings, error) {
-	if errs := append(validatePolicy(created), v.validatePolicyCount(ctx, created)...); len(errs) > 0 {
+	if errs := append(policy.Refusals(created), v.validatePolicyCount(ctx, created)...); len(errs) > 0 {
 		return nil, invalidError(created.PolicyKind(), created.GetName(), errs)
 	}
 	return policywarning.InCluster(ctx, v.resolver, created, v.clock.Now(), v.canRead(ctx, created)), nil
@@ -93,8 +92,9 @@ func (v *policyValidator[P]) validatePolicyCount(ctx context.Context, created P)
 // ValidateUpdate implements admission.Validator. It denies only new errors, so that an invalid policy that was stored while the webhook
 // was down can still get labels, finalizers and fixes.
 func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P) (admission.Warnings, error) {
-	if errs := validatePolicy(updated); len(errs) > 0 {
-		return nil, invalidError(updated.PolicyKind(), updated.GetName(), addedErrors(validatePolicy(old), errs))
+	added := policy.AddedErrors(policy.Refusals(old), policy.Refusals(updated))
+	if _, errs := policy.Parse(updated); len(errs)+len(added) > 0 {
+		return nil, invalidError(updated.PolicyKind(), updated.GetName(), added)
 	}
 	before, _ := policy.Parse(old)
 	alreadyWarned := policywarning.SystemWorkloads(old.Terms(), before) // It may be intended, so one warning is enough.
@@ -106,39 +106,6 @@ func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P)
 // ValidateDelete implements admission.Validator. It allows every deletion.
 func (*policyValidator[P]) ValidateDelete(context.Context, P) (admission.Warnings, error) {
 	return nil, nil
-}
-
-// validatePolicy returns every validation error of a policy, with its field path.
-func validatePolicy(created v1alpha1.Policy) field.ErrorList {
-	_, errs := policy.Parse(created)
-	return errs
-}
-
-// addedErrors returns the errors that an update adds. An error that only moved within its list is not new.
-func addedErrors(before, after field.ErrorList) field.ErrorList {
-	known := map[string]int{}
-	for _, fieldErr := range before {
-		known[withoutIndexes(fieldErr)]++
-	}
-	var added field.ErrorList
-	for _, fieldErr := range after {
-		text := withoutIndexes(fieldErr)
-		known[text]--
-		if known[text] < 0 {
-			added = append(added, fieldErr)
-		}
-	}
-	return added
-}
-
-// listIndexPattern matches a list index in a field path.
-var listIndexPattern = regexp.MustCompile(`\[\d+\]`)
-
-// withoutIndexes formats an error without list indexes, which shift when items are added or removed.
-func withoutIndexes(fieldErr *field.Error) string {
-	normalized := *fieldErr
-	normalized.Field = listIndexPattern.ReplaceAllString(fieldErr.Field, "[]")
-	return normalized.Error()
 }
 
 // invalidError returns an Invalid error that lists the validation errors of an object, nil if there are none.

@@ -80,12 +80,12 @@ func expectErrorsAt(t *testing.T, errs field.ErrorList, want wantedError) {
 func TestMalformedSelectorsAreDeniedWithTheirFieldPath(t *testing.T) {
 	for name, tc := range malformedSelectors {
 		t.Run(name+", of workloads", func(t *testing.T) {
-			expectErrorsAt(t, validatePolicy(policyOf(tc.selector)), wantedError{"spec.discovery.workloadSelector" + tc.path, tc.text})
+			expectErrorsAt(t, policy.Refusals(policyOf(tc.selector)), wantedError{"spec.discovery.workloadSelector" + tc.path, tc.text})
 		})
 		t.Run(name+", of dependencies", func(t *testing.T) {
-			policy := policyOf(matching("app", "web"))
-			policy.Spec.Discovery.DependencySelector = &tc.selector
-			expectErrorsAt(t, validatePolicy(policy), wantedError{"spec.discovery.dependencySelector" + tc.path, tc.text})
+			created := policyOf(matching("app", "web"))
+			created.Spec.Discovery.DependencySelector = &tc.selector
+			expectErrorsAt(t, policy.Refusals(created), wantedError{"spec.discovery.dependencySelector" + tc.path, tc.text})
 		})
 	}
 }
@@ -148,17 +148,17 @@ func TestMalformedWindowsAreDeniedWithTheirFieldPath(t *testing.T) {
 	good := open("0 2 * * *", "1h", "")
 	for name, tc := range malformedWindows {
 		t.Run(name, func(t *testing.T) {
-			expectErrors(t, validatePolicy(policyWithWindows(good, tc.window, good)), []wantedError{{"spec.schedule.windows[1]." + tc.field, tc.text}})
+			expectErrors(t, policy.Refusals(policyWithWindows(good, tc.window, good)), []wantedError{{"spec.schedule.windows[1]." + tc.field, tc.text}})
 		})
 	}
 }
 
 func TestAllErrorsAreReportedAtOnce(t *testing.T) {
-	policy := policyWithWindows(window("Maybe", "TZ=UTC", "3", "Local"), open("0 2 * * *", "1h", ""), open("0 0 30 2 *", "1h", ""))
-	policy.Spec.Discovery.WorkloadSelector = matching("a b", "c d")
+	created := policyWithWindows(window("Maybe", "TZ=UTC", "3", "Local"), open("0 2 * * *", "1h", ""), open("0 0 30 2 *", "1h", ""))
+	created.Spec.Discovery.WorkloadSelector = matching("a b", "c d")
 	dependencies := expression("app", "In")
-	policy.Spec.Discovery.DependencySelector = &dependencies
-	expectErrors(t, validatePolicy(policy), []wantedError{
+	created.Spec.Discovery.DependencySelector = &dependencies
+	expectErrors(t, policy.Refusals(created), []wantedError{
 		{"spec.discovery.workloadSelector.matchLabels", "name part"},
 		{"spec.discovery.workloadSelector.matchLabels", "c d"},
 		{"spec.discovery.dependencySelector.matchExpressions[0].values", "must be specified"},
@@ -172,7 +172,7 @@ func TestAllErrorsAreReportedAtOnce(t *testing.T) {
 
 // These policies are valid, but close to the errors above.
 func TestWellFormedPoliciesPass(t *testing.T) {
-	for name, policy := range map[string]*v1alpha1.KickPolicy{
+	for name, created := range map[string]*v1alpha1.KickPolicy{
 		"the selector {}":            policyOf(metav1.LabelSelector{}),
 		"an empty value":             policyOf(matching("app", "")),
 		"a key with a prefix":        policyOf(matching("kick.dev/app", "web")),
@@ -194,10 +194,10 @@ func TestWellFormedPoliciesPass(t *testing.T) {
 		"a zone":                     policyWithWindows(open("0 2 * * *", "1h", "Europe/Berlin")),
 		"the zone UTC":               policyWithWindows(open("0 2 * * *", "1h", "UTC")),
 		"spaces between the fields":  policyWithWindows(open("  0   2 * * *  ", "1h", "")),
-		"a zone of fixed offset":     policyWithWindows(open("0 2 * * *", "1h", "Etc/GMT-2")),
+		"the second Sunday":          policyWithWindows(open("0 2 ? * SUN#2", "1h", "")),
 		"Allow and Deny in one list": policyWithWindows(open("0 2 * * *", "4h", ""), window(v1alpha1.WindowDeny, "0 3 * * *", "1h", "")),
 	} {
-		t.Run(name, func(t *testing.T) { expectErrors(t, validatePolicy(policy), nil) })
+		t.Run(name, func(t *testing.T) { expectErrors(t, policy.Refusals(created), nil) })
 	}
 }
 
@@ -211,10 +211,13 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 	fine := open("0 2 * * *", "1h", "")
 	broken := open("0 2 * * 8", "1h", "")
 	other := open("0 0 30 2 *", "1h", "")
+	ambiguous := open("0 8 1-7 * 1", "1h", "")
 	for name, tc := range map[string]struct {
 		old, updated *v1alpha1.KickPolicy
 		errs         int
 	}{
+		"an ambiguous window is added":        {policyWithWindows(fine), policyWithWindows(fine, ambiguous), 1},
+		"a stored one stays":                  {policyWithWindows(ambiguous), policyWithWindows(fine, ambiguous), 0},
 		"a good one made bad":                 {good, bad, 1},
 		"a bad one fixed":                     {bad, good, 0},
 		"a bad one labelled":                  {bad, labelled, 0},
@@ -229,7 +232,7 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 		"a second error in a bad window":      {policyWithWindows(broken), policyWithWindows(open("0 2 * * 8", "3", "")), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := addedErrors(validatePolicy(tc.old), validatePolicy(tc.updated)); len(got) != tc.errs {
+			if got := policy.AddedErrors(policy.Refusals(tc.old), policy.Refusals(tc.updated)); len(got) != tc.errs {
 				t.Errorf("errors %v, want %d", got, tc.errs)
 			}
 		})

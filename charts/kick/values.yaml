@@ -295,9 +295,9 @@ priorityClassName: ""
 
 # Limits on evictions of the Pods.
 podDisruptionBudget:
-  # Whether to create a PodDisruptionBudget. With the default two replicas, it blocks a drain until the evicted
-  # Pod is ready on another node, so turn it off on a single-node cluster.
-  enabled: true
+  # Whether to create a PodDisruptionBudget, so that a replica serves the webhooks all through a drain. It
+  # blocks the drain of the last node that can run KICK.
+  enabled: false
   # How many Pods may be unavailable at the same time.
   maxUnavailable: 1
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	_ "time/tzdata" // A schedule's time zone must not depend on the image.
+	_ "time/tzdata" // Only for CRON_TZ in a sync window of Argo CD, which the cron library loads itself.
 
 	_ "k8s.io/client-go/plugin/pkg/client/auth" // The auth providers of a kubeconfig, as in kubectl.
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -41,7 +41,7 @@ func run(o options) error {
 		fmt.Println(version)
 		return nil
 	}
-	if err := process.LimitMemory(); err != nil {
+	if err := errors.Join(process.LimitMemory(), process.ExemptAPIServerFromProxy()); err != nil {
 		return err
 	}
 	if o.pprofAddress == "" || o.pprofAddress == "0" {

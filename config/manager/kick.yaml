@@ -1,27 +1,5 @@
 # Generated from charts/kick by "make chart"; DO NOT EDIT.
 ---
-# Source: kick/templates/poddisruptionbudget.yaml
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: "kick"
-  namespace: "kick-system"
-  labels:
-    app.kubernetes.io/instance: kick
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: kick
-    app.kubernetes.io/version: v0.1.0
-    helm.sh/chart: kick-0.1.0
-spec:
-  maxUnavailable: 1
-  # A Pod that is not ready protects nothing: it never holds up the drain of a node.
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      app.kubernetes.io/name: "kick"
-      app.kubernetes.io/instance: "kick"
-
----
 # Source: kick/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount

@@ -15,6 +15,9 @@ const intro = `This page explains the REASON column of ~kubectl get kickrequests
 ~kicknotifications~. The message in the object's conditions gives the details. A KickRequest shows the first [check](gate.md) that blocks
 the restart, and ~kubectl kick explain~ shows them all.
 
+The common reasons: ~QuietPeriod~ and ~AwaitingCanary~ end by themselves after a good change, and
+~OutsideSchedule~ with the next window. ~PodsCrashing~ and ~CanaryFailed~ usually mean a wrong value: fix it, and KICK restarts again.
+
 - **Stalled** is the value of the request's ~Stalled~ condition. *Yes* means that you have to fix a problem. *No* means that the wait ends
   automatically, or with a normal step such as resuming a policy. For ~OutOfSync~, the time that the restart has already waited for other
   reasons counts too.

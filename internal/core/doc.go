@@ -51,6 +51,7 @@
 // Shared by all:
 //
 //	timeutil           Which of several times is the earliest or latest?
+//	zones              Which rules does a time zone have?
 //	textutil           How does a message stay short?
 //	sortutil           How do true and false sort?
 package core

@@ -1,7 +1,7 @@
 package kubectl
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,13 +13,10 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -27,6 +24,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/crdschema"
+	"github.com/kick-dev/kick/internal/kubectl/userfile"
 )
 
 // policyFiles are the files and folders that -f names.
@@ -114,32 +112,22 @@ func (f *policyFiles) list() ([]string, error) {
 	return files, nil
 }
 
-// readObjects reads the objects of a file, also those in a list as kubectl get writes it. Like kubectl, it reads UTF-16 too.
-func readObjects(in io.Reader, file string) ([]*unstructured.Unstructured, error) {
-	if file != "-" {
-		opened, err := os.Open(file)
-		if err != nil {
-			return nil, errors.Unwrap(err) // The caller names the file.
-		}
-		defer opened.Close() //nolint:errcheck // read only
-		in = opened
+// readObjects reads the objects of a file, also those in a list as kubectl get writes it.
+func readObjects(in io.Reader, file string) (objects []*unstructured.Unstructured, err error) {
+	var content []byte
+	if file == "-" {
+		content, err = userfile.ReadAll(in)
+	} else {
+		content, err = userfile.Read(file)
 	}
-	reader := utilyaml.NewYAMLReader(bufio.NewReader(transform.NewReader(in, unicode.BOMOverride(unicode.UTF8.NewDecoder()))))
-	var objects []*unstructured.Unstructured
-	for number := 1; ; number++ {
-		document, err := reader.Read()
-		if errors.Is(err, io.EOF) {
-			return objects, nil
-		}
-		if err != nil {
-			return objects, err
-		}
-		content, err := crdschema.Decode(document)
-		if err != nil {
-			return objects, fmt.Errorf("document %d is not valid YAML: %w", number, err)
-		}
-		objects = append(objects, objectsOf(content)...)
+	if err != nil {
+		return nil, cmp.Or(errors.Unwrap(err), err) // The caller names the file.
 	}
+	values, err := crdschema.Decode(content)
+	for _, value := range values {
+		objects = append(objects, objectsOf(value)...)
+	}
+	return objects, err
 }
 
 func objectsOf(content any) []*unstructured.Unstructured {
@@ -186,7 +174,7 @@ func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alph
 		object.SetNamespace("") // The API server drops it too.
 		return decodePolicy(object, &v1alpha1.ClusterKickPolicy{}, errs)
 	default:
-		return nil, invalidObject(object, errs)
+		return nil, invalidObject(kind, object.GetName(), errs)
 	}
 }
 
@@ -198,7 +186,7 @@ func decodePolicy(object *unstructured.Unstructured, parsed v1alpha1.Policy, sch
 	}
 	switch {
 	case err != nil && len(schemaErrs) > 0:
-		return nil, invalidObject(object, schemaErrs)
+		return nil, invalidObject(object.GetKind(), object.GetName(), schemaErrs)
 	case err != nil:
 		return nil, fmt.Errorf("%s %q: %w", object.GetKind(), object.GetName(), err)
 	}
@@ -206,12 +194,13 @@ func decodePolicy(object *unstructured.Unstructured, parsed v1alpha1.Policy, sch
 	more := slices.DeleteFunc(parseErrs, func(fieldErr *field.Error) bool {
 		return slices.ContainsFunc(schemaErrs, func(known *field.Error) bool { return strings.HasPrefix(fieldErr.Field, known.Field) })
 	})
-	return parsed, errors.Join(invalidObject(object, schemaErrs), invalidObject(object, more))
+	return parsed, errors.Join(invalidObject(object.GetKind(), object.GetName(), schemaErrs),
+		invalidObject(object.GetKind(), object.GetName(), more))
 }
 
-func invalidObject(object *unstructured.Unstructured, errs field.ErrorList) error {
+func invalidObject(kind, name string, errs field.ErrorList) error {
 	if len(errs) == 0 {
 		return nil
 	}
-	return apierrors.NewInvalid(object.GroupVersionKind().GroupKind(), object.GetName(), policy.TruncateErrors(errs))
+	return apierrors.NewInvalid(v1alpha1.GroupVersion.WithKind(kind).GroupKind(), name, policy.TruncateErrors(errs))
 }

@@ -1,12 +1,18 @@
 package kubectl
 
 import (
+	"errors"
+	"fmt"
 	"os"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/fstest"
 
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/kick-dev/kick/internal/kubectl/statefile"
 )
 
 func TestPoliciesAreReadFromFilesAndFolders(t *testing.T) {
@@ -70,5 +76,48 @@ func TestPreviewWarnsOfAWorkloadAmongTheFiles(t *testing.T) {
 	code, out, errOut := run(t, validPolicyYAML+rendered, "preview", "--offline", "-f", "-")
 	if code != 0 || !strings.Contains(out, "Warning: deployment/web in the files: the manifest has an empty annotations: (null)") {
 		t.Errorf("exit code %d:\n%s%s", code, out, errOut)
+	}
+}
+
+func TestPreviewReadsWhatKubectlReads(t *testing.T) {
+	const asJSON = `{"apiVersion": "kick.dev\/v1alpha1", "kind": "KickPolicy", "metadata": {"name": "web"}, "spec": {"discovery": {%s}}}`
+	valid := fmt.Sprintf(asJSON, `"workloadSelector": {}`)
+	const merged = `  schedule:
+    windows:
+    - &night {kind: Allow, cron: 0 2 * * *, duration: 1h}
+    - {<<: *night, cron: 0 4 * * *}
+`
+	for name, tc := range map[string]struct {
+		in, says string
+		code     int
+	}{
+		"JSON objects in a row":            {valid + "\n" + strings.Replace(valid, "web", "second", 1), "KickPolicy second", 0},
+		"the second of which is invalid":   {valid + fmt.Sprintf(asJSON, `"selector": {}`), "spec.discovery.selector", 1},
+		"a repeated label of a Service":    {validPolicyYAML + "---\nkind: Service\nmetadata: {labels: {a: b, a: b}}\n", "KickPolicy web", 0},
+		"a merge key with an override":     {validPolicyYAML + merged, "KickPolicy web", 0},
+		"a repeated key in a policy":       {validPolicyYAML + "  suspend: true\n  suspend: false\n", `"suspend" already defined`, 1},
+		"a window that is easy to misread": {validPolicyYAML + strings.Replace(merged, "0 4 * * *", "0 4 1-7 * 1", 1), "Mon#1", 1},
+	} {
+		if code, out, errOut := run(t, tc.in, "preview", "--offline", "-f", "-"); code != tc.code || !strings.Contains(out+errOut, tc.says) {
+			t.Errorf("%s: exit code %d:\n%s%s", name, code, out, errOut)
+		}
+	}
+}
+
+func TestAFileOfAGibibyteIsRefusedWithoutBeingRead(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "disk.img")
+	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, 1<<30)); err != nil {
+		t.Fatal(err)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	code, _, errOut := run(t, "", "preview", "--offline", "-f", path)
+	_, stateErr := statefile.Load(path)
+	runtime.ReadMemStats(&after)
+	if says := errOut + fmt.Sprint(stateErr); code != 1 || strings.Count(says, "larger than 64 MiB") != 2 {
+		t.Errorf("exit code %d: %s", code, says)
+	}
+	if allocated := (after.TotalAlloc - before.TotalAlloc) >> 20; allocated > 900 {
+		t.Errorf("both together have allocated %d MiB", allocated)
 	}
 }

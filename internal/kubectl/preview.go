@@ -94,6 +94,18 @@ func writeReports(out io.Writer, reports []preview.Report, now time.Time) error 
 	return nil
 }
 
+// refuseAmbiguousWindows does as the webhook does: it accepts the windows that the stored version of a policy has. Offline there is none.
+func refuseAmbiguousWindows(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy) error {
+	errs := policy.Refusals(p)
+	if len(errs) > 0 && cluster.Client != nil {
+		stored := p.DeepCopyObject().(v1alpha1.Policy) // The client clears it.
+		if cluster.Client.Get(ctx, client.ObjectKeyFromObject(p), stored) == nil {
+			errs = policy.AddedErrors(policy.Refusals(stored), errs)
+		}
+	}
+	return invalidObject(p.PolicyKind(), p.GetName(), errs)
+}
+
 // previewOf makes a report for each namespace in which a policy would select workloads, and at least one report. Offline, cluster is the
 // zero value.
 func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy, offline bool) (reports []preview.Report, err error) {
@@ -105,6 +117,9 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 		Namespace: p.GetNamespace(), Policy: cmp.Or(p.GetName(), p.GetGenerateName()), Offline: offline,
 		Cluster: parsed.Cluster, RestrictOnly: parsed.RestrictOnly,
 		Mode: explain.PolicyModeOf(policy.Effective{Policies: []policy.Policy{parsed}}),
+	}
+	if err := refuseAmbiguousWindows(ctx, cluster, p); err != nil {
+		return nil, err
 	}
 	if offline {
 		baseReport.Schedule = preview.ScheduleOf(parsed.Schedule, time.Now())

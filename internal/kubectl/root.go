@@ -56,7 +56,7 @@ type Opener func(flags *genericclioptions.ConfigFlags, version string) (*connect
 // RunWith is Run with another way to connect, such as to a simulated cluster.
 func RunWith(ctx context.Context, open Opener, version string, streams genericiooptions.IOStreams, arguments []string) int {
 	root := newRoot(open, version, streams)
-	root.SetArgs(expandVersionFlag(root, arguments))
+	root.SetArgs(arguments)
 	err := root.ExecuteContext(logr.NewContext(ctx, logr.Discard())) // client-go would log a response that a timeout cuts off.
 	switch {
 	case err == nil:

@@ -113,12 +113,6 @@ func TestVerbosityStopsBeforeResponseBodies(t *testing.T) {
 	}
 }
 
-func TestVWithoutALevelShowsTheVersion(t *testing.T) {
-	if code, out, _ := runCommandLine(t, "-v"); code != 0 || !strings.Contains(out, "v1.2.3") {
-		t.Errorf("exit code %d, output %q", code, out)
-	}
-}
-
 func TestHelpShowsSwitchesAsUsersTypeThem(t *testing.T) {
 	for line, want := range map[string]string{"wait --help": "--strict  ", "options": "--insecure-skip-tls-verify  ", "restart --help": "docs/gate.md"} {
 		if _, out, _ := runCommandLine(t, line); !strings.Contains(out, want) || strings.Contains(out, "|false") || strings.Contains(out, "default false") {

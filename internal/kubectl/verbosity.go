@@ -3,7 +3,6 @@ package kubectl
 import (
 	"flag"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -28,16 +27,4 @@ func addVerbosity(root *cobra.Command) {
 		klog.InitFlags(&flags)
 		return flags.Set("v", strconv.Itoa(int(min(*level, maxVerbosity))))
 	}
-}
-
-// expandVersionFlag lets -v without a command and without a level stand for --version.
-func expandVersionFlag(root *cobra.Command, arguments []string) []string {
-	last := len(arguments) - 1
-	if last < 0 || arguments[last] != "-v" {
-		return arguments
-	}
-	if cmd, _, _ := root.Find(arguments[:last]); cmd != root {
-		return arguments
-	}
-	return append(slices.Clone(arguments[:last]), "--version")
 }

@@ -8,9 +8,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/notify"
@@ -39,6 +41,12 @@ func New(userAgent string) *Sender {
 		TLSHandshakeTimeout:   sendTimeout,
 		ResponseHeaderTimeout: sendTimeout,
 		ForceAttemptHTTP2:     true,
+	}
+	transport.OnProxyConnectResponse = func(_ context.Context, _ *url.URL, _ *http.Request, response *http.Response) error {
+		if response.StatusCode != http.StatusOK {
+			return proxyError(response.StatusCode)
+		}
+		return nil
 	}
 	return &Sender{userAgent: userAgent, client: &http.Client{
 		Transport:     transport,
@@ -70,6 +78,14 @@ func (s *Sender) Send(ctx context.Context, to notify.Endpoint, message notify.Me
 	return notify.OutcomeOfStatus(response.StatusCode, retryAfter(response.Header, time.Now()))
 }
 
+// proxyError is the status with which a proxy has refused a tunnel.
+type proxyError int
+
+// Error implements error.
+func (e proxyError) Error() string {
+	return fmt.Sprintf("the proxy refused the connection to the receiver with HTTP status %d", int(e))
+}
+
 // describeError names the kind of an error. The error itself repeats the URL.
 func describeError(err error) string {
 	var (
@@ -79,8 +95,13 @@ func describeError(err error) string {
 		mismatch x509.HostnameError
 		timeout  net.Error
 		dial     *net.OpError
+		refused  proxyError
 	)
 	switch {
+	case errors.As(err, &refused):
+		return refused.Error()
+	case errors.As(err, &dial) && dial.Op == "proxyconnect":
+		return "KICK cannot connect to the proxy"
 	case errors.As(err, &verify), errors.As(err, &unknown), errors.As(err, &mismatch):
 		return "the receiver's TLS certificate is not trusted"
 	case errors.Is(err, http.ErrSchemeMismatch):

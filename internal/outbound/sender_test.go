@@ -61,6 +61,22 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 	}
 }
 
+func TestAFailureNamesTheProxy(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	defer proxy.Close()
+	sender := New("")
+	sender.client.Transport.(*http.Transport).Proxy = http.ProxyURL(endpoint(t, proxy.URL).URL)
+	expect := func(want string) {
+		t.Helper()
+		if got := sender.Send(t.Context(), endpoint(t, "https://chat.example.test"), hello).Failure; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	expect("the proxy refused the connection to the receiver with HTTP status 403")
+	proxy.Close()
+	expect("KICK cannot connect to the proxy")
+}
+
 func TestFailuresDoNotRevealTheURL(t *testing.T) {
 	closed := httptest.NewServer(http.NotFoundHandler())
 	closed.Close()

@@ -128,6 +128,10 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		bad:  `kick_namespace_workloads_down{pod="a"} 1x60`,
 		good: `kick_namespace_workloads_down{pod="a"} 1x30 0x30`,
 	},
+	"KickNotificationsNotDelivered, dropped": {
+		bad:  `kick_notifications_total{outcome="dropped",pod="a"} 0x5 1x10 2x45`,
+		good: `kick_notifications_total{outcome="dropped",pod="a"} 0x5 1x55` + "\n" + `kick_notifications_total{outcome="delivered",pod="a"} 0+1x60`,
+	},
 	"KickRequestStalled": {
 		bad:  `kick_namespace_requests_stalled{pod="a"} 1x60`,
 		good: `kick_namespace_requests_stalled{pod="a"} 0x60`,

@@ -29,6 +29,7 @@ var releases = map[string]release{
 	"a release name of digits":      {name: "42", namespace: "kick-system"},
 	"the longest release name":      {name: strings.Repeat("r", 53), namespace: strings.Repeat("n", 63)},
 	"cut at a dash":                 {name: strings.Repeat("r", 49) + "-ab", namespace: "kick-system"},
+	"with a budget":                 {name: "a", namespace: "b", values: `podDisruptionBudget: {enabled: true}`},
 	"nameOverride":                  {name: "a", namespace: "b", values: `nameOverride: other`},
 	"fullnameOverride":              {name: "a", namespace: "b", values: `fullnameOverride: something-else`},
 	"both overrides, the longest":   {name: "a", namespace: "b", values: "nameOverride: " + longest + "\nfullnameOverride: " + longest},
@@ -100,10 +101,11 @@ func TestEverythingSelectsThePods(t *testing.T) {
 		selectors := map[string]labels.Selector{
 			"Deployment": selector(t, deployment.Spec.Selector),
 			"topology":   selector(t, deployment.Spec.Template.Spec.TopologySpreadConstraints[0].LabelSelector),
-			"PodDisruptionBudget": selector(t,
-				only(t, all, anyOf[*policyv1.PodDisruptionBudget]).Spec.Selector),
 		}
 		for _, o := range all {
+			if budget, is := o.(*policyv1.PodDisruptionBudget); is {
+				selectors["PodDisruptionBudget"] = selector(t, budget.Spec.Selector)
+			}
 			if s, ok := o.(*corev1.Service); ok {
 				selectors["Service "+s.Name] = labels.SelectorFromSet(s.Spec.Selector)
 			}

@@ -212,9 +212,14 @@ func TestExtraVariablesReplaceTheDefaults(t *testing.T) {
 }
 
 func TestADrainIsNeverBlocked(t *testing.T) {
+	for _, object := range (release{name: "kick", namespace: "kick-system"}).mustRender(t) {
+		if _, is := object.(*policyv1.PodDisruptionBudget); is {
+			t.Error("by default, a budget blocks the drain of a cluster's only node")
+		}
+	}
 	for name, values := range map[string]string{"one replica": `replicas: 1`, "two": "", "none": `replicas: 0`} {
 		t.Run(name, func(t *testing.T) {
-			all := release{name: "kick", namespace: "kick-system", values: values}.mustRender(t)
+			all := release{name: "kick", namespace: "kick-system", values: values + "\npodDisruptionBudget: {enabled: true}"}.mustRender(t)
 			budget := only(t, all, anyOf[*policyv1.PodDisruptionBudget]).Spec
 			if budget.MinAvailable != nil || budget.MaxUnavailable.IntValue() < 1 {
 				t.Errorf("an eviction is refused by %+v", budget)

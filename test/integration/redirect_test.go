@@ -70,7 +70,7 @@ var _ = Describe("The guard Redirect", func() {
 			waitSucceeds(ctx, w)
 			Expect(revisions(ctx, w)).To(Equal(2))
 			Expect(redirectedUser(ctx, w)).To(Equal("admin"))
-			Expect(existingRequest(ctx, w).Status.CurrentRollout).To(And(HaveField("Stamp", stampOf(ctx, w)), HaveField("WaitedFor", "")))
+			Expect(existingRequest(ctx, w).Status.CurrentRollout).To(HaveField("Stamp", stampOf(ctx, w)))
 		}
 
 		By("blocking the next restart at a closed window")

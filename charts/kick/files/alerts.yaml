@@ -109,11 +109,16 @@ groups:
       description: kubectl get kickpolicies,clusterkickpolicies -A shows the policies and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickpolicynotinforce
   - alert: KickNotificationsNotDelivered
-    expr: max by (namespace) (last_over_time(kick_notifications_pending[3m])) > 0
+    expr: |-
+      max by (namespace) (last_over_time(kick_notifications_pending[3m])) > 0
+      or (
+        round(sum by (namespace) (increase(kick_notifications_total{outcome="dropped"}[3d]))) > 1
+        and sum by (namespace) (increase(kick_notifications_total{outcome="dropped"}[1h])) > 0
+      )
     for: 30m
     labels:
       severity: warning
     annotations:
-      summary: "KICK cannot deliver notifications (messages waiting: {{ $value }})."
+      summary: "KICK cannot deliver notifications (messages waiting or dropped: {{ $value }})."
       description: kubectl get kicknotifications -A shows the notifications and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kicknotificationsnotdelivered

@@ -2,8 +2,7 @@
 RBAC cannot limit a permission to some fields, or `create` to some names. These policies do, for KICK's service account.
 The rules match every API version. That also turns off the type check, which would reject a loop over the fields of an object.
 The defaults within matchConstraints are written out, so that a GitOps tool sees no drift.
-KICK and its plugin recognize a denial by the name of the policy and the reason Forbidden. Earlier plugins search for the first words of
-the messages, so those words have to stay.
+KICK and its plugin recognize a denial by the name of the policy and the reason Forbidden.
 */ -}}
 {{- if ne (include "kick.admissionPolicy" .) "None" }}
 {{- $remedy := "exclude that account from the webhook, or set the chart value admissionPolicy=Warn" }}

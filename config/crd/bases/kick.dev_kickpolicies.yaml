@@ -592,9 +592,9 @@ spec:
                       properties:
                         cron:
                           description: |-
-                            cron is when a recurring window starts, as a standard cron expression with five fields. If you restrict both the day of month and the
-                            day of week, a day that matches either one counts. Write days of the week as names or as 0 to 7, where both 0 and 7 are Sunday. You
-                            can also use @hourly, @daily, @weekly, @monthly and @yearly.
+                            cron is when a recurring window starts, as a standard cron expression with five fields. Restrict the day of month or the day of
+                            week, but not both. Write days of the week as names or as 0 to 7, where both 0 and 7 are Sunday. Sun#2 is the second Sunday of the
+                            month. You can also use @hourly, @daily, @weekly, @monthly and @yearly.
 
                             Example: 0 2 * * 1-5
                           maxLength: 256

@@ -9,7 +9,7 @@ import (
 )
 
 // Ping is the value of the annotation registration.SourcesAnnotation in a dry run that only tests whether the API server can call the
-// webhook. The webhook admits it unchanged. An older manager admits it too, as a query about the sources of a missing workload.
+// webhook. The webhook admits it unchanged.
 const Ping = "ping"
 
 // Pinger checks that the API server can reach KICK's webhooks. Nothing else shows that, because the webhooks for restarts fail open.

@@ -23,7 +23,7 @@ import (
 // webhook for an Answer. No source has this name.
 //
 // The webhook admits a question that has the placeholder target, and puts the answer into the annotation. It denies any other question,
-// with the answer in its message. Older plugins know only that form, and older managers deny every question.
+// with the answer in its message, which no quota or other webhook can prevent.
 const Question = "health"
 
 // answerPrefix precedes the Answer, in the annotation and in the message of a denial.

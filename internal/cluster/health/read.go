@@ -61,9 +61,8 @@ func silenceOfLeader(ctx context.Context, reader client.Reader, kickNamespace st
 		return Summary{}, err
 	}
 	silence := Failure{
-		Since: timeutil.Latest(publishedAt, acquired.Time).UTC().Truncate(time.Second),
-		Message: "KICK does not report whether it can do its work: it cannot write the Lease " + failuresLease +
-			", or it is older than this plugin; read the leader's log",
+		Since:   timeutil.Latest(publishedAt, acquired.Time).UTC().Truncate(time.Second),
+		Message: "KICK does not report whether it can do its work: it cannot write the Lease " + failuresLease + "; read the leader's log",
 	}
 	return Summary{Failures: []Failure{silence}}, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/schedule"
 )
 
 // clusterState holds the facts, besides the policy itself, that the warnings depend on.
@@ -73,12 +74,21 @@ func FromSpec(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Time
 		warnNeverOpens(in),                       // a schedule that blocks restarts forever
 		warnAlwaysActiveWindows(in),              // a window that always allows or always denies
 		parsed.Schedule.EndedWindowWarnings(now), // a freeze of last year
+		AmbiguousWindows(in.spec),                // a stored window that the webhook would refuse today
 		warnUnquotedDates(in),                    // a freeze that ends a day early
 		warnRestrictOnly(in),                     // a freeze that covers fewer workloads, or restricts more, than its author expects
 		warnEscapableSelection(in),               // a restriction that a team can leave
 		warnKindNotFollowed(in),                  // a setting for a kind of source that is not followed
 		warnMaxQuiet(in),                         // a quiet period that is never waited for
 	)
+}
+
+// AmbiguousWindows warns of the windows that only a stored policy may have.
+func AmbiguousWindows(spec *v1alpha1.KickPolicySpec) (warnings []string) {
+	for _, err := range schedule.Ambiguous(spec.Schedule.Windows) {
+		warnings = append(warnings, fmt.Sprintf("%s %q: %s", err.Field, err.BadValue, err.Detail))
+	}
+	return warnings
 }
 
 func warnReservedNamespace(in warningInput) []string {

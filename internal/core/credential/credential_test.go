@@ -31,6 +31,7 @@ func TestCompareNamesWhatAnEditorAdds(t *testing.T) {
 		{"pw\r\n", "pw", FinalNewline},
 		{"\ufeffpw", "pw", Encoding},
 		{"\xff\xfep\x00w\x00\r\x00\n\x00", "pw", Encoding},
+		{"\xff\xfep\x00w\x00\n", "pw", Encoding},
 		{"a\r\nb", "a\nb", Encoding},
 		{"pw ", "pw", FinalNewline},
 		{"pw \n", "pw", FinalNewline},

@@ -4,8 +4,9 @@ package credential
 
 import (
 	"bytes"
-	"encoding/binary"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Value is the content of a user's file.
@@ -50,20 +51,7 @@ func isUTF16(text []byte) bool {
 
 // plainText undoes what editors and shells do to a text when they save it.
 func plainText(saved []byte) []byte {
-	switch {
-	case bytes.HasPrefix(saved, littleEndianMark):
-		saved = fromUTF16(saved, binary.LittleEndian)
-	case bytes.HasPrefix(saved, bigEndianMark):
-		saved = fromUTF16(saved, binary.BigEndian)
-	}
-	saved = bytes.TrimPrefix(saved, []byte("\ufeff"))
+	saved, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), saved) // The decoders replace what is invalid.
+	saved = bytes.TrimSuffix(saved, []byte("\ufffd"))                        // Half a line break, left by a tool that knows no UTF-16.
 	return bytes.TrimRight(bytes.ReplaceAll(saved, []byte("\r\n"), []byte("\n")), "\n")
-}
-
-func fromUTF16(encoded []byte, order binary.ByteOrder) []byte {
-	units := make([]uint16, len(encoded)/2)
-	for i := range units {
-		units[i] = order.Uint16(encoded[2*i:])
-	}
-	return []byte(string(utf16.Decode(units)))
 }

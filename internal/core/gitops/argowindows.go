@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/requeststatus"
 	"github.com/kick-dev/kick/internal/core/schedule"
 	"github.com/kick-dev/kick/internal/core/textutil"
+	"github.com/kick-dev/kick/internal/core/zones"
 )
 
 // The kinds of sync windows. Any other value is neither and has no effect.
@@ -164,8 +165,8 @@ func (w *SyncWindow) parse() (window, error) {
 	if err != nil {
 		return window{}, fmt.Errorf("duration %q: %w", w.Duration, err)
 	}
-	zone, err := time.LoadLocation(w.TimeZone)
-	if err != nil {
+	zone := zones.Find(w.TimeZone)
+	if zone == nil || zone.String() != w.TimeZone { // Argo CD knows only the exact name.
 		zone = time.UTC
 	}
 	return window{kind: w.Kind, starts: starts, duration: duration, zone: zone, manual: w.ManualSync}, nil

@@ -8,7 +8,7 @@ import (
 )
 
 // The result of a restart does not say whether the new content works if the workload is scaled to zero, or if another rollout takes over.
-// So the record keeps what the Pods have shown. After a downgrade, the older release judges canaries by that.
+// So the record keeps what the Pods have shown.
 
 // keepOutcome records whether the Pods of the newest restart have failed or served. earlier is the record before this transition.
 func (t Transition) keepOutcome(last, earlier *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {

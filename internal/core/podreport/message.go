@@ -84,8 +84,7 @@ func ImmutableWarning(unverified assess.Unverified) string {
 		", and a kubelet keeps serving its cached copy while any Pod on its node uses that name", "create it under a new name instead")
 }
 
-// immutableMarker stands for status.immutableSourceRecreated in versions without that field. Their managers have stored only the marker,
-// and their plugins search for it, so it must not change.
+// immutableMarker stands for status.immutableSourceRecreated in the requests that were stored without that field.
 const immutableMarker = ": it was immutable and was recreated with the same name"
 
 // EndedWithImmutableWarning reports whether a request has ended with that warning. It is all that a user without access to the ledger can

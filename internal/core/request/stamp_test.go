@@ -364,21 +364,7 @@ func TestAClosedWindowIsRecheckedPeriodically(t *testing.T) {
 	}
 	f.now = at(8 * 3600)
 	f.kick()
-	if f.status.Gate != nil || f.status.CurrentRollout.WaitedFor != v1alpha1.ReasonOutsideSchedule {
-		t.Errorf("a restart that runs shows gate %v, and that it waited for %q", f.status.Gate, f.status.CurrentRollout.WaitedFor)
-	}
-}
-
-func TestWaitedForIsKeptWhenARestartIsDecidedAgain(t *testing.T) {
-	f := newFixture(t)
-	f.manageBy(frozen())
-	f.decide()
-	f.manage(false)
-	f.decide()
-	f.advance(1)
-	f.facts.Changes[db] = f.now
-	f.decide()
-	if got := f.status.CurrentRollout.WaitedFor; got != v1alpha1.ReasonOutsideSchedule {
-		t.Errorf("waited for %q", got)
+	if f.status.Gate != nil {
+		t.Errorf("a restart that runs shows gate %v", f.status.Gate)
 	}
 }

@@ -28,24 +28,31 @@ var cronFields = []struct {
 	{cron.Dow, "day of the week", "0 to 7 (both are Sunday), Mon to Sun, or a range such as Mon-Fri"},
 }
 
-const monthField, weekdayField = 3, 4
+const dayField, monthField, weekdayField = 2, 3, 4
+
+// daysOfWeek are the days of the month on which Sun#1 to Sun#5 can fall.
+var daysOfWeek = map[string]string{"1": "1-7", "2": "8-14", "3": "15-21", "4": "22-28", "5": "29-31"}
 
 var descriptors = map[string]string{
 	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0",
 	"@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
 }
 
-func parseCron(expression string) (cronSpec, error) {
-	expression = strings.TrimSpace(expression)
-	expression = cmp.Or(descriptors[strings.ToLower(expression)], expression)
-	fields := strings.Fields(expression)
-	if len(fields) > len(cronFields) {
-		fields = strings.Fields(strings.ReplaceAll(expression, ", ", ","))
+// cronFieldsOf also takes a word such as @daily, and a space after the comma in a list.
+func cronFieldsOf(expression string) []string {
+	expression = cmp.Or(descriptors[strings.ToLower(strings.TrimSpace(expression))], expression)
+	if fields := strings.Fields(expression); len(fields) <= len(cronFields) {
+		return fields
 	}
+	return strings.Fields(strings.ReplaceAll(expression, ", ", ","))
+}
+
+func parseCron(expression string) (cronSpec, error) {
+	fields := cronFieldsOf(expression)
 	switch {
 	case strings.Contains(expression, "TZ="):
 		return cronSpec{}, errors.New("a time zone does not belong in the expression; write it in the field timeZone")
-	case strings.HasPrefix(expression, "@"):
+	case len(fields) > 0 && strings.HasPrefix(fields[0], "@"):
 		return cronSpec{}, errors.New(
 			`write @hourly, @daily, @weekly, @monthly, @yearly, or five fields such as "0 */2 * * *" for every two hours`)
 	case len(fields) != len(cronFields):
@@ -53,11 +60,21 @@ func parseCron(expression string) (cronSpec, error) {
 			`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`, len(fields))
 	}
 	plain := slices.Clone(fields)
+	weekday, week, monthly := strings.Cut(fields[weekdayField], "#")
+	if monthly {
+		plain[dayField] = daysOfWeek[week]
+		if plain[dayField] == "" || !oneName.MatchString(weekday) || strings.Trim(fields[dayField], "*?") != "" {
+			return cronSpec{}, errors.New(
+				`for the second Sunday of the month, write "0 4 * * Sun#2": the name of one weekday, 1 to 5, and no day of the month`)
+		}
+	}
 	plain[monthField] = months(fields[monthField])
-	plain[weekdayField] = weekdays(fields[weekdayField])
+	plain[weekdayField] = weekdays(weekday)
 	schedule, err := parser.Parse(strings.Join(plain, " "))
 	if err == nil {
-		return newCronSpec(schedule.(*cron.SpecSchedule)), nil
+		spec := newCronSpec(schedule.(*cron.SpecSchedule))
+		spec.eitherDay = spec.eitherDay && !monthly
+		return spec, nil
 	}
 	for i, field := range cronFields { // The parser does not say which field it rejects.
 		if _, err := cron.NewParser(field.option).Parse(plain[i]); err != nil {
@@ -84,6 +101,7 @@ func namesToNumbers[T interface {
 
 var (
 	cronName     = regexp.MustCompile(`\b[a-z]{3,}\b`)
+	oneName      = regexp.MustCompile(`^[A-Za-z]+$`)
 	weekdayRange = regexp.MustCompile(`^0?([0-7])(?:-0?([0-7])(?:/([1-7]))?)?$`)
 )
 

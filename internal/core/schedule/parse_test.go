@@ -1,17 +1,10 @@
 package schedule_test
 
 import (
-	"archive/zip"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/robfig/cron/v3"
-
-	"github.com/kick-dev/kick/internal/core/schedule"
-	"github.com/kick-dev/kick/internal/testing/skip"
 )
 
 func TestCronAcceptsCommonSpellings(t *testing.T) {
@@ -39,24 +32,5 @@ func TestCronAcceptsCommonSpellings(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestEveryZoneIsFoundInAnyLetterCase(t *testing.T) {
-	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	database, err := zip.OpenReader(filepath.Join(strings.TrimSpace(string(root)), "lib", "time", "zoneinfo.zip"))
-	if err != nil {
-		skip.OutsideCI(t, "this installation of Go has no list of zones: "+err.Error())
-	}
-	defer database.Close() //nolint:errcheck // read only
-	for _, file := range database.File {
-		for _, typed := range []string{strings.ToLower(file.Name), strings.ToUpper(file.Name), file.Name} {
-			if zone, err := schedule.ParseZone(typed); err != nil || zone.String() != file.Name {
-				t.Errorf("%s is read as %v: %v", typed, zone, err)
-			}
-		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/textutil"
 )
 
-// The messages are written out, because earlier plugins split what this version stores, and earlier managers have stored the same form.
+// The messages are written out, because stored messages have this form.
 func TestATableShowsTheFirstPartOfAMessage(t *testing.T) {
 	for name, tc := range map[string]struct {
 		parts          []string

@@ -14,6 +14,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/client-go/util/homedir"
+
+	"github.com/kick-dev/kick/internal/kubectl/userfile"
 )
 
 // kuberc is the part of kubectl's preferences that says which programs a kubeconfig may run.
@@ -35,7 +37,7 @@ func credentialPluginPolicy() (policy api.PluginPolicy, err error) {
 		return policy, nil
 	}
 	path := cmp.Or(named, filepath.Join(homedir.HomeDir(), clientcmd.RecommendedHomeDir, "kuberc"))
-	content, err := os.ReadFile(path)
+	content, err := userfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) && named == "" {
 		return policy, nil
 	}

@@ -351,7 +351,9 @@ var cases = map[string]struct {
 			{Type: v1alpha1.ConditionSelectorsMatch, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonNothingSelected, Message: "a typo"},
 			{Type: v1alpha1.ConditionScheduleCurrent, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonWindowOver, Message: "an old freeze"},
 		}
-	}, false, []string{"shop/web, NothingSelected: a typo", "shop/web, WindowOver: an old freeze"}},
+		ambiguous := v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "@daily", Duration: "1h", TimeZone: "EST"}
+		get[*v1alpha1.KickPolicy](h).Spec.Schedule.Windows = []v1alpha1.Window{ambiguous}
+	}, false, []string{`timeZone "EST"`, "shop/web, NothingSelected: a typo", "shop/web, WindowOver: an old freeze"}},
 	"a policy elsewhere": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=bank"}
 	}, false, []string{"that it does not watch: KickPolicy shop/web", "watchNamespaces"}},

@@ -36,7 +36,8 @@ func (r Report) withOutage(answer Answer) Answer {
 	}
 	if r.Problem == "" && r.podToDelete != "" {
 		pod := advice.In(r.Namespace, "pod/"+r.podToDelete)
-		answer.ToDo = slices.Concat(answer.ToDo, advice.Delete.On(pod, "or, to replace only this failing Pod by one with the current values"))
+		deletion := advice.Delete.On(pod, "or, to replace only this failing Pod by one with the current values")
+		answer.ToDo = slices.Concat(answer.ToDo, deletion)
 	}
 	return answer
 }

@@ -2,11 +2,11 @@ package inspect
 
 import (
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -82,17 +82,7 @@ func (r *records) recordFromRequest(name source.Key) *sourcerecord.Record {
 	if r.request == nil {
 		return nil
 	}
-	status := r.request.Status
-	var latest time.Time
-	changes := status.Causes
-	if status.CurrentRollout != nil {
-		changes = append(slices.Clip(changes), status.CurrentRollout.Covers...)
-	}
-	for _, change := range changes {
-		if change.Kind == name.Kind && change.Name == name.Name && change.ChangedAt.After(latest) {
-			latest = change.ChangedAt.Time
-		}
-	}
+	latest := facts.ChangesIn(&r.request.Status)[name.Source]
 	if latest.IsZero() {
 		return nil
 	}

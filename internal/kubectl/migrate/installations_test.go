@@ -57,6 +57,8 @@ func TestReloaderIsReadAsItRuns(t *testing.T) {
 		"a shell":          {installation{image: imageV1, args: args{"sh", "-c", "/manager --auto-reload-all"}}, all, ""},
 		"a repeated list":  {installation{image: imageV1, args: args{"--namespaces=a", "--namespaces", "b,c"}}, "In, values: [a, b, c]", ""},
 		"a quoted list":    {installation{image: imageV1, args: args{`--namespace-selector="team:*,stage=live"`}}, "key: team, operator: Exists", ""},
+		"blanks in a list": {installation{image: imageV1, args: args{"--namespaces-to-ignore=a, b,c ,d-*"}}, "NotIn, values: [a]", ""},
+		"which 2 trims":    {installation{image: imageV2, args: args{"--namespaces-to-ignore=a, b"}}, "NotIn, values: [a, b]", "blanks"},
 		"another name":     {installation{image: imageV1, args: args{"--auto-annotation", "acme.com/auto"}}, auto + ": acme.com/auto", ""},
 		"one kind":         {installation{image: imageV1, args: args{"--resources-to-ignore=secrets"}}, "sourceKinds: [ConfigMap]", ""},
 		"an unknown flag":  {installation{image: imageV1, args: args{"--shiny", "private", "--auto-reload-all"}}, "do not include them: --shiny.", ""},

@@ -218,6 +218,7 @@ func (r *Reloader) complete() Reloader {
 			*s.name = name
 		}
 	}
+	r.dropUnmatchedNamespaces()
 	r.watchedNamespaces = r.list("namespaces")
 	if r.watchedNamespaces == nil {
 		r.watchedNamespaces = r.list("watch-namespace")
@@ -229,6 +230,26 @@ func (r *Reloader) complete() Reloader {
 			", "))
 	}
 	return *r
+}
+
+// dropUnmatchedNamespaces removes the entries of --namespaces-to-ignore that have no effect. Version 1 keeps the blanks around a name.
+func (r *Reloader) dropUnmatchedNamespaces() {
+	const flag = "namespaces-to-ignore"
+	var kept, dropped []string
+	for entry := range strings.SplitSeq(r.flags[flag], ",") {
+		switch name := strings.TrimSpace(entry); {
+		case name == "":
+		case len(validation.IsDNS1123Label(name)) > 0, r.isV1 && name != entry:
+			dropped = append(dropped, strconv.Quote(entry))
+		default:
+			kept = append(kept, name)
+		}
+	}
+	if len(dropped) > 0 {
+		r.flags[flag] = strings.Join(kept, ",")
+		r.addNote("finds no namespace for %s in --%s, which takes only exact names without blanks. So it restarts workloads there, "+
+			"and so do the policies. To prevent that, add the names to their namespaceSelector.", strings.Join(dropped, ", "), flag)
+	}
 }
 
 // selector parses requirements as Reloader does: key:value stands for key=value, and the value * for any.

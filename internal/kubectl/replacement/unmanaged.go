@@ -32,7 +32,8 @@ func (u Unmanaged) Advise(method Method) advice.Steps {
 	var step advice.Steps
 	switch blocking := pods.PodBlockingRecreate(); {
 	case method == DeletePods && incomplete: // While one Pod is missing, Kubernetes may not replace the next either.
-		return advice.Explain.On(advice.In(u.Namespace, name), "keep the ready Pods until you know why another is missing or not ready; to find out")
+		return advice.Explain.On(advice.In(u.Namespace, name),
+			"keep the ready Pods until you know why another is missing or not ready; to find out")
 	case method == DeletePods:
 		step = deletion(name)
 	case blocking != nil:

@@ -189,13 +189,12 @@ func (i *inventory) each(ctx context.Context, empty client.ObjectList, visit fun
 		} else if err != nil {
 			return err
 		}
-		_ = meta.EachListItem(page, func(item runtime.Object) error { // Only the function could fail.
+		err = meta.EachListItem(page, func(item runtime.Object) error {
 			visit(item.(client.Object))
-			return nil
+			return ctx.Err()
 		})
-		next = page.GetContinue()
-		if next == "" {
-			return nil
+		if next = page.GetContinue(); next == "" || err != nil {
+			return err
 		}
 	}
 }

@@ -21,7 +21,7 @@ func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (
 	keep := func(object client.Object) {
 		key := source.KeyOf(kind, object)
 		if i.query.readsValues() {
-			i.readValues(key, object)
+			i.readValues(ctx, key, object)
 		}
 		if named := i.query.Source; named.Name == "" || named == key.Source {
 			kept := meta.AsPartialObjectMetadata(object)

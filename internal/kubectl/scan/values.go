@@ -55,6 +55,8 @@ func (i *inventory) readSourcesWithValues(ctx context.Context) error {
 			i.forbiddenReads = append(i.forbiddenReads, string(kind)+"s: you do not have permission to read their values")
 		case err != nil:
 			return err
+		case ctx.Err() != nil:
+			return ctx.Err()
 		}
 	}
 	i.addListedSources()
@@ -65,7 +67,7 @@ func (i *inventory) readSourcesWithValues(ctx context.Context) error {
 }
 
 // readValues compares and searches the values of a source, and keeps none of them.
-func (i *inventory) readValues(key source.Key, object client.Object) {
+func (i *inventory) readValues(ctx context.Context, key source.Key, object client.Object) {
 	content := source.ContentOf(key.Kind, object)
 	values := maps.Collect(content.Values())
 	kept := revocation.Values{Keys: slices.Sorted(maps.Keys(values)), Comparisons: map[string]credential.Comparison{}}
@@ -73,7 +75,7 @@ func (i *inventory) readValues(key source.Key, object client.Object) {
 		if expected, named := i.query.Expected[name]; named {
 			kept.Comparisons[name] = expected.Compare(values[name])
 		}
-		if i.query.OldValue == nil {
+		if i.query.OldValue == nil || ctx.Err() != nil { // One key can take seconds. The caller fails if the time is over.
 			continue
 		}
 		switch i.query.OldValue.Find(values[name]) {

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/kick-dev/kick/internal/core/revocation"
+	"github.com/kick-dev/kick/internal/kubectl/userfile"
 )
 
 // The kind and the version of the format.
@@ -63,7 +64,7 @@ func Load(path string) (*File, error) {
 	case err == nil && !info.Mode().IsRegular():
 		return nil, fmt.Errorf("--state %s is not a regular file: write the path of a file, such as rotation.json", path)
 	}
-	stored, err := os.ReadFile(path)
+	stored, err := userfile.Read(path)
 	if err != nil {
 		return nil, fmt.Errorf("--state: %w", err)
 	}

@@ -53,13 +53,3 @@ func (w *Writer) InSameCluster(text string) string {
 		}
 	})
 }
-
-var needsNoQuotes = regexp.MustCompile(`^[\w@+=:,./-]+$`)
-
-// ShellQuoted returns a word that a POSIX shell reads as it is.
-func ShellQuoted(word string) string {
-	if needsNoQuotes.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}

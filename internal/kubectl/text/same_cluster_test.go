@@ -1,7 +1,6 @@
 package text_test
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -44,14 +43,5 @@ func TestATableKeepsItsCells(t *testing.T) {
 	text.NewWriter(&out).Table(func(row func(cells ...string)) { row(reason) })
 	if out.String() != reason+"\n" {
 		t.Errorf("got %s", &out)
-	}
-}
-
-func TestAShellReadsAQuotedWordAsItIs(t *testing.T) {
-	for _, word := range []string{"arn:aws:eks:eu/prod", "my cluster", "it's", `$HOME "x" \`, "~/config", "a;b*", ""} {
-		got, err := exec.CommandContext(t.Context(), "sh", "-c", "printf '[%s]' "+text.ShellQuoted(word)).Output()
-		if err != nil || string(got) != "["+word+"]" {
-			t.Errorf("%q is read as %s: %v", word, got, err)
-		}
 	}
 }

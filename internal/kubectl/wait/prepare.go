@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"slices"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/credential"
 	"github.com/kick-dev/kick/internal/core/revocation"
@@ -98,7 +100,7 @@ func (r *round) stepAfterScan(options Options) advice.Steps {
 
 // waitCommand needs no namespace, because the state file has them.
 func (o Options) waitCommand() string {
-	return "kubectl kick wait --old-value-file " + text.ShellQuoted(o.OldValueFile) + " --state " + text.ShellQuoted(o.StateFile)
+	return "kubectl kick wait --old-value-file " + shellescape.Quote(o.OldValueFile) + " --state " + shellescape.Quote(o.StateFile)
 }
 
 // checkAfterRead gives KICK some time to read the last writes, so that a new label causes no doubt.

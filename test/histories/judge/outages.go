@@ -18,7 +18,8 @@ func (t *Trace) noSilentOutage() (broken []string) {
 	for _, q := range t.Questions {
 		for _, report := range q.Reports {
 			fail := func(is, says string) {
-				broken = append(broken, fmt.Sprintf("No silent outage: %s %s at %s, and %s %s", q.Name, is, clock(q.At), report.Command, says))
+				broken = append(broken, fmt.Sprintf("No silent outage: %s %s at %s, and %s %s",
+					q.Name, is, clock(q.At), report.Command, says))
 			}
 			switch {
 			case !report.Down && t.isDown(q.Workload, q.At):
