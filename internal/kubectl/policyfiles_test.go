@@ -63,6 +63,7 @@ func TestPolicyFileErrorsAreReported(t *testing.T) {
 		"lines end with CR only":                   strings.ReplaceAll(validPolicyYAML+"---\n"+validPolicyYAML, "\n", "\r"),
 		"whole number, without quotes":             validPolicyYAML + "  restart: {maxConcurrent: '5'}\n",
 		"without dashes":                           strings.Replace(validPolicyYAML, "{app: web}", "[app: web]", 1),
+		"document 2 is larger than 16 MiB":         validPolicyYAML + "---\n" + strings.Repeat("a wrong file\n", 2<<20),
 		"write one of ":                            strings.Replace(validPolicyYAML, "KickPolicy", "ＫｉｃｋＰｏｌｉｃｙ", 1),
 	} {
 		if code, _, errOut := run(t, in, "preview", "--offline", "-f", "-"); code != 1 || !strings.Contains(errOut, says) {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -63,12 +64,14 @@ var _ = Describe("With two troubles at once,", func() {
 	}, NodeTimeout(pollTimeout*2))
 
 	It("an outage is reported while its fix waits, and the pasted advice ends it in the right cluster", func(ctx SpecContext) {
-		s := openShop(ctx, trouble{reason: v1alpha1.ReasonPodsCrashing, prepare: func(s *shop) {
+		s := openShop(ctx, trouble{prepare: func(s *shop) {
+			s.policy.Spec.Restart.RolloutDeadline = lasts(5 * time.Second)
 			s.web.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType
 			unready(&s.web.Spec.Template)
 		}, afterChange: func(ctx SpecContext, s *shop) {
 			change(ctx, newPodOf(ctx, s.web, stampedAgain(ctx, s.web, "")), func(pod *corev1.Pod) { pod.Labels[testbed.LabelFails] = "true" })
 		}})
+		waitForPhase(ctx, v1alpha1.PhaseFailed, s.web)
 		change(ctx, s.policy, func(p *v1alpha1.KickPolicy) { p.Spec.Schedule, _ = nextNight() })
 		Eventually(func() int64 {
 			refresh(ctx, s.policy)

@@ -31,6 +31,9 @@ var commonMistakes = []struct {
 	{regexp.MustCompile(`(?m)^ *//`), "is a comment with //: remove it"},
 }
 
+// maxDocumentSize is five times what the API server takes. Parsing needs up to twenty times the size in memory.
+const maxDocumentSize = 16 << 20
+
 // Decode parses a file of YAML or JSON with the decoder of kubectl, which reads UTF-16 too. It returns the values before an error.
 func Decode(file []byte) (values []any, _ error) {
 	text := transform.NewReader(bytes.NewReader(file), unicode.BOMOverride(unicode.UTF8.NewDecoder()))
@@ -42,6 +45,9 @@ func Decode(file []byte) (values []any, _ error) {
 		}
 		if err != nil {
 			return values, err
+		}
+		if len(document) > maxDocumentSize {
+			return values, fmt.Errorf("document %d is larger than 16 MiB: check that it is the right file, or split it with ---", number)
 		}
 		more, err := decodeDocument(document)
 		if values = append(values, more...); err != nil {
