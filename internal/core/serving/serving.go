@@ -85,7 +85,8 @@ func takesTraffic(state rollout.State, pod *freshness.Pod) bool {
 	return state.ActiveReplicaSet == "" || pod.Origin.Controller == state.ActiveReplicaSet
 }
 
+// isTroubled is for a Pod that does not serve.
 func isTroubled(pod *freshness.Pod, now time.Time) bool {
 	neverStarts := pod.StartedAt.IsZero() && now.Sub(pod.CreatedAt) >= maxPending
-	return pod.Fails(now) || pod.CannotStart || !pod.NodeLostAt.IsZero() || neverStarts
+	return pod.Fails(now) || pod.Restarted || pod.CannotStart || !pod.NodeLostAt.IsZero() || neverStarts
 }

@@ -80,6 +80,7 @@ func TestLevel(t *testing.T) {
 		p.Spec.Containers[0].StartupProbe = &corev1.Probe{PeriodSeconds: 10, FailureThreshold: 30}
 	}
 	unready := func(p *corev1.Pod) { p.Status.Conditions[0].LastTransitionTime = ago(5) }
+	initCrashed := func(p *corev1.Pod) { p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "init", RestartCount: 2}} }
 	one := serving.Workload{State: rollout.State{Replicas: 1}, StatusAt: ago(3600).Time}
 	justScaled := serving.Workload{State: one.State, StatusAt: ago(1).Time}
 	refused := serving.Workload{State: rollout.State{Replicas: 1, PodsRefused: true}}
@@ -112,6 +113,7 @@ func TestLevel(t *testing.T) {
 		"ready between two crashes":           {one, pods{pod(900, crashedAfter(40), ready(30))}, serving.Down},
 		"the replacement has yet to serve":    {one, pods{pod(900, crashing...), pod(5)}, serving.Down},
 		"its probe has begun to fail":         {one, pods{pod(900, running(800), unready)}, serving.Down},
+		"its init container has crashed": {one, pods{pod(100, running(5), initCrashed)}, serving.Down},
 		"it never becomes ready":              {one, pods{pod(130, running(120))}, serving.Down},
 		"beyond its startup probe":            {one, pods{pod(500, running(490), slow)}, serving.Down},
 		"no such image":                       {one, pods{pod(5, waiting("ImagePullBackOff"))}, serving.Down},
