@@ -209,3 +209,17 @@ func TestAWaitForAWorkloadEndsIfADeployDropsItsSource(t *testing.T) {
 		s.expectWait(runner.WaitFor(s.w), false, failure)
 	}
 }
+
+func TestAWaitForASecretLastsThroughTheSoakTimeOfItsCanary(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1).withDefaults()
+	s.setCanarySoak(10 * time.Minute)
+	s.withLeader().rotate("2")
+	s.c.Advance(2 * time.Minute)
+	terminal := runner.Terminal{Cluster: s.c}
+	if output, _, err := terminal.Wait(runner.WaitForDB, time.Minute); err == nil || !strings.Contains(output, v1alpha1.ReasonSoaking) {
+		t.Errorf("during the soak time, the wait ends with %v: %s", err, output)
+	}
+	if output, _, err := terminal.Wait(runner.WaitForDB, 10*time.Minute); err != nil {
+		t.Errorf("after the soak time, the wait ends with %v: %s", err, output)
+	}
+}

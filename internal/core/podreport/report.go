@@ -64,8 +64,9 @@ func From(a assess.Assessment, status *v1alpha1.KickRequestStatus, facts *assess
 // Rollout is what the workload's status reports.
 func (r Report) Rollout() rollout.State { return r.facts.Rollout }
 
-// RolloutFinished is RolloutDone, but includes the new Pods of an OnDelete workload, whose status does not wait for them.
-func (r Report) RolloutFinished() bool { return r.RolloutDone && !r.awaitsNewPods }
+// RolloutFinished is RolloutDone, but includes the new Pods of an OnDelete workload, whose status does not wait for them, and the
+// soak time of a canary, whose Pods may yet crash on the change.
+func (r Report) RolloutFinished() bool { return r.RolloutDone && !r.awaitsNewPods && !r.Soak.Pending() }
 
 // OnlyAwaitsFailingPods reports whether KICK's restart has reached every Pod, and some Pods are failing while others are ready. Only the
 // user can know whether the change is the cause.
