@@ -46,7 +46,7 @@ func (r *Readiness) listReplicas() {
 	for _, pod := range pods {
 		cameDuringSoak := !restart.SoakingSince.IsZero() && pod.CreatedAt.After(restart.SoakingSince)
 		addedDuringSoak := cameDuringSoak && !pod.HidesCrashes // Otherwise the newest Pod may replace one that a crash has ended.
-		hasSign := hasOrdinal(pod) || pod.WaitsForNode || addedDuringSoak || restart.Succeeded
+		hasSign := hasOrdinal(pod) || r.mayLackRoomByScaling(pod) || addedDuringSoak || restart.Succeeded
 		scaledUp := isSurplus() && hasSign
 		next := replica{Pod: pod, added: scaledUp || r.hasNewNode(pod), lostNode: r.hasLostNode(pod)}
 		if next.lostNode {
@@ -85,6 +85,12 @@ func (r *Readiness) addedLast() (pods []*freshness.Pod) {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.CreatedAt.Compare(b.CreatedAt))
 	})
 	return pods
+}
+
+// mayLackRoomByScaling is false for the Pod of a DaemonSet whose node is known to be older than the restart. That Pod may well replace one.
+func (r *Readiness) mayLackRoomByScaling(pod *freshness.Pod) bool {
+	nodeIsKnown := isPerNode(pod) && !r.rollout.Nodes.ByName[nodeName(pod)].CreatedAt.IsZero()
+	return pod.WaitsForNode && !nodeIsKnown
 }
 
 // cannotBeReplaced reports whether a terminating Pod keeps its name or its node from a replacement, because that node is down.
