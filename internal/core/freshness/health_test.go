@@ -47,6 +47,7 @@ func TestTheHealthOfAPod(t *testing.T) {
 		"no node fits":                                  {nil, corev1.PodCondition{Type: corev1.PodScheduled, Reason: corev1.PodReasonUnschedulable}, freshness.Health{WaitsForNode: true}},
 	} {
 		pod, _ := freshness.PodOf(&corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: tc.containers, Conditions: []corev1.PodCondition{tc.condition}}})
+		tc.want.StartupLimit = pod.StartupLimit // The tests of package serving have Pods with a spec.
 		if pod.Health != tc.want {
 			t.Errorf("%s: %+v, want %+v", name, pod.Health, tc.want)
 		}

@@ -65,6 +65,13 @@ func crashedAfter(seconds int) edit {
 	}
 }
 
+func initializing(seconds int) edit {
+	return func(p *corev1.Pod) {
+		state := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: ago(seconds)}}
+		p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "init", State: state}}
+	}
+}
+
 func stopping(seconds int) edit {
 	return func(p *corev1.Pod) { p.DeletionTimestamp = new(ago(seconds)) }
 }
@@ -80,7 +87,9 @@ func TestLevel(t *testing.T) {
 		p.Spec.Containers[0].StartupProbe = &corev1.Probe{PeriodSeconds: 10, FailureThreshold: 30}
 	}
 	unready := func(p *corev1.Pod) { p.Status.Conditions[0].LastTransitionTime = ago(5) }
-	initCrashed := func(p *corev1.Pod) { p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "init", RestartCount: 2}} }
+	initCrashed := func(p *corev1.Pod) {
+		p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "init", RestartCount: 2}}
+	}
 	one := serving.Workload{State: rollout.State{Replicas: 1}, StatusAt: ago(3600).Time}
 	justScaled := serving.Workload{State: one.State, StatusAt: ago(1).Time}
 	refused := serving.Workload{State: rollout.State{Replicas: 1, PodsRefused: true}}
@@ -107,13 +116,16 @@ func TestLevel(t *testing.T) {
 		"the old Pod stops":                   {one, pods{pod(9000, ready(8000), stopping(200))}, serving.Starting},
 		"the image is pulled":                 {one, pods{pod(200, waiting("ContainerCreating"))}, serving.Starting},
 		"the program starts":                  {one, pods{pod(110, running(100))}, serving.Starting},
+		"its init container runs":             {one, pods{pod(200, initializing(200))}, serving.Starting},
+		"after a long initialization":         {one, pods{pod(280, initializing(280), running(20))}, serving.Starting},
+		"its init container never ends":       {one, pods{pod(300, initializing(300))}, serving.Down},
 		"within its startup probe":            {one, pods{pod(400, running(390), slow)}, serving.Starting},
 		"beside a Pod that never stops":       {one, pods{pod(9000, stopping(8000)), pod(5)}, serving.Starting},
 		"a crash loop":                        {one, pods{pod(900, crashing...)}, serving.Down},
 		"ready between two crashes":           {one, pods{pod(900, crashedAfter(40), ready(30))}, serving.Down},
 		"the replacement has yet to serve":    {one, pods{pod(900, crashing...), pod(5)}, serving.Down},
 		"its probe has begun to fail":         {one, pods{pod(900, running(800), unready)}, serving.Down},
-		"its init container has crashed": {one, pods{pod(100, running(5), initCrashed)}, serving.Down},
+		"its init container has crashed":      {one, pods{pod(100, running(5), initCrashed)}, serving.Down},
 		"it never becomes ready":              {one, pods{pod(130, running(120))}, serving.Down},
 		"beyond its startup probe":            {one, pods{pod(500, running(490), slow)}, serving.Down},
 		"no such image":                       {one, pods{pod(5, waiting("ImagePullBackOff"))}, serving.Down},

@@ -19,7 +19,11 @@ func (r Report) withOutage(answer Answer) Answer {
 		return answer
 	}
 	answer.State = "is down, and " + answer.State
-	answer.Why = textutil.JoinParts("the workload has no working Pod", answer.Why)
+	why := "the workload has no working Pod"
+	if pod := r.troubledPod; pod != nil && !pod.NotReady {
+		why = textutil.JoinParts(why, "Pod "+pod.Name+" is ready now, but crashed after a short run")
+	}
+	answer.Why = textutil.JoinParts(why, answer.Why)
 	idle := r.Decision.Action == ActionNothing && r.Decision.Phase != string(v1alpha1.PhaseFailed)
 	switch {
 	case r.Problem != "":

@@ -58,8 +58,8 @@ func (u Unmanaged) Before(step advice.Steps) advice.Steps {
 	for i := range u.FailingPods {
 		if source, has := u.FailingPods[i].FirstOf(lacking); has {
 			text := "Pod " + u.FailingPods[i].Name + " fails with the last change of " + source.DisplayName() +
-				", so the new Pods of this workload may too"
-			warnings := advice.Steps{{Text: text, Block: v1alpha1.ReasonPodsCrashing}, {Text: fixValue}}
+				", so the new Pods of " + u.ID().String() + " may too"
+			warnings := advice.Steps{{Text: text, Block: v1alpha1.ReasonPodsCrashing}}
 			return slices.Concat(warnings, step.For("only if you accept that"), caution(u.Kind, u.State, len(u.Pods)))
 		}
 	}

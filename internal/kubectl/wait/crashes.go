@@ -42,8 +42,12 @@ func (r *round) crashWarnings() (lines []string) {
 // unavailableSentence suspects the new value first. Going on without the workload ends the wait, and the pipeline then revokes.
 func unavailableSentence(f revocation.Finding) string {
 	wayOut := "if it stays down for another reason, " + scan.HowToGoOnWithout(f.Owner)
-	if !f.Crashes.Any() {
+	switch {
+	case f.Crashes.Any():
+	case f.Down:
 		return f.Owner + noAvailablePod + "; " + wayOut
+	default:
+		return f.Owner + noAvailablePod
 	}
 	return f.Owner + " has no available Pod (" + scan.AvailableAfterCrash + ")" + crashesSuffix(f.Crashes) +
 		"; read the logs, and correct the value if it is the cause; only " + wayOut

@@ -76,8 +76,10 @@ func (t *Trace) Outages() (down, starting int) {
 func (t *Trace) isDown(w Workload, at time.Time) bool {
 	from := t.lately(at).from
 	inTrouble := func(p Pod) bool {
-		failedAt, fails := t.FailedStarts[p.UID]
-		neverReady := fails && from.Sub(failedAt) > patience
+		_, fails := t.FailedStarts[p.UID]
+		neverReady := fails && !slices.ContainsFunc(t.Starts, func(s Start) bool {
+			return s.Workload == w.Name && s.CreatedAt.Equal(p.CreatedAt) && from.Sub(s.At) <= patience
+		})
 		scheduled := !p.ScheduledAt.IsZero() && p.ScheduledAt.Before(from)
 		shown := p.Crashed || p.WasReady || neverReady || from.Sub(p.ScheduledAt) > longestStart+patience
 		return scheduled && shown
