@@ -146,8 +146,11 @@ var _ = Describe("KICK's service account", func() {
 	It("is checked by the doctor, if the user may impersonate it", func(ctx SpecContext) {
 		out, _, _ := kick(ctx, "doctor")
 		Expect(out).To(MatchRegexp(`ok +Service account +as intended, KICK's service account cannot change a workload's Pod spec, or create arbitrary Secrets`))
-		out, _, _ = kick(ctx, append(bindUserRole(ctx, kickNamespace, "vera", "view"), "doctor")...)
-		Expect(out).To(MatchRegexp(`skipped +Service account .* you may not impersonate ` + kickUser))
+		asViewer := append(bindUserRole(ctx, kickNamespace, "vera", "view"), "doctor")
+		out, _, _ = kick(ctx, asViewer...)
+		Expect(out).To(MatchRegexp(`skipped +Other checks .* Service account`))
+		out, _, _ = kick(ctx, append(asViewer, "-o", "json")...)
+		Expect(out).To(ContainSubstring("you may not impersonate " + kickUser))
 	}, NodeTimeout(pollTimeout))
 
 	It("cannot restart a workload that an injector edits, and the request names the value that allows it", func(ctx SpecContext) {

@@ -3,6 +3,8 @@
 package integration
 
 import (
+	"regexp"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	eventsv1 "k8s.io/api/events/v1"
@@ -49,7 +51,8 @@ var _ = Describe("The history of a request", func() {
 			MatchRegexp(`"result":"Succeeded","sources":\["Secret/db"\],"requestedBy":"olga","reason":"leaked password","override":true,`+
 				`"waitedSince":"[^"]+","waitedFor":\["OutsideSchedule"\]`),
 			ContainSubstring(`"override":false`)))
-		Eventually(metrics).WithContext(ctx).ShouldNot(ContainSubstring(team))
+		Eventually(func() []string { return regexp.MustCompile(`.*`+team+`.*`).FindAllString(metrics(), -1) }).WithContext(ctx).
+			Should(HaveEach(`kick_namespace_workloads_down{` + team + `} 0`))
 	}, NodeTimeout(pollTimeout*3))
 
 	It("keeps the request beyond requestTTL", longSpec, func(ctx SpecContext) {
