@@ -28,10 +28,9 @@ func (r *Readiness) Soak(length time.Duration) Soak {
 	state := &r.rollout.State
 	now := r.rollout.Now
 	pods := r.podsUnderTest()
-	allBelowPartition := len(pods) == 0 && state.Partitioned
 	knownReady := length == 0 && !state.OnDelete // With OnDelete, a rollout is done before its Pods are ready.
 	switch {
-	case knownReady, state.Replicas == 0, allBelowPartition:
+	case knownReady, state.Replicas == 0, state.AllBelowPartition:
 		return Soak{}
 	case len(pods) == 0: // The Pods may be newer than the status of the workload.
 		return Soak{EndsAt: soakEnd(now, length)}

@@ -63,6 +63,18 @@ func TestAListFromBeforeTheEndOfTheSoakDoesNotEndIt(t *testing.T) {
 	}
 }
 
+func TestOnlyThePartitionExcusesAStatefulSetFromItsSoak(t *testing.T) {
+	// The Pod is of a deploy that the cached StatefulSet does not show yet.
+	r := newRollout(notReadyPod("web-1", "web-3", freshness.Health{}))
+	r.State.Replicas, r.State.Partitioned = 1, true
+	for allBelow, pending := range map[bool]bool{false: true, true: false} {
+		r.State.AllBelowPartition = allBelow
+		if got := r.Readiness(Restart{}).Soak(time.Minute); got.Pending() != pending {
+			t.Errorf("all Pods are below the partition: %t; got %+v", allBelow, got)
+		}
+	}
+}
+
 func soakOf(length time.Duration, restart Restart, pods ...freshness.Pod) Soak {
 	r := newRollout(pods...)
 	r.State.Replicas = int32(len(pods))

@@ -24,6 +24,8 @@ func TestWhoHoldsASlot(t *testing.T) {
 	denied := func(stamp string) v1alpha1.KickRequestStatus {
 		return status(v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, stamp, false)
 	}
+	canary := executing(v1alpha1.ReasonRollingOut) // A deploy may have taken over since it gave up its slot.
+	canary.CurrentRollout.Soaking = true
 	var deleted v1alpha1.KickRequestStatus
 	type edits []func(*Facts)
 	complete := func(f *Facts) { f.Rollout.Complete = true }
@@ -38,6 +40,7 @@ func TestWhoHoldsASlot(t *testing.T) {
 		"a decided restart":    {status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, later, false), nil, State{Reason: Recorded}},
 		"a rollout":            {executing(v1alpha1.ReasonRollingOut), nil, State{Reason: Recorded, PassesOn: true}},
 		"crashing Pods":        {executing(v1alpha1.ReasonPodsCrashing), nil, State{Reason: Recorded, PassesOn: true}},
+		"a canary's rollout":   {canary, nil, State{Reason: Recorded}},
 		"a soak":               {executing(v1alpha1.ReasonSoaking), edits{complete}, State{Reason: Recorded}},
 		"a wait for the user":  {executing(v1alpha1.ReasonPaused), nil, State{PassesOn: true}},
 		"a failed rollout":     {status(v1alpha1.PhaseFailed, "", stamp, true), nil, State{PassesOn: true}},
