@@ -53,6 +53,8 @@ func (o *outageCounter) count(ctx context.Context, resolver *facts.Resolver, now
 			found = suspect{level: w.Level(inspection.Pods.Evidence, now), readAt: now}
 		case !w.MayBeDown():
 			continue
+		case found.readAt.IsZero(): // Without any Pod to go by, a status that has shown none for a while is an outage.
+			found.level = w.Level(nil, now)
 		}
 		if found.level != serving.Up || w.MayBeDown() {
 			suspects[w.UID()] = found

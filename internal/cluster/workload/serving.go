@@ -31,12 +31,13 @@ func (w *Workload) Level(pods []freshness.Pod, now time.Time) serving.Level {
 // MayBeDown reports whether the status shows no available Pod that takes traffic, or cannot tell.
 func (w *Workload) MayBeDown() bool {
 	lacksActivePod := w.state.ActiveReplicaSet != "" && w.state.Missing > 0
-	return w.state.Down() || lacksActivePod
+	lostItsNodes := w.state.Replicas == 0 && w.state.Misscheduled > 0
+	return w.state.Down() || lacksActivePod || lostItsNodes
 }
 
 // MayHaveFailingPods is false if the status shows that all Pods are ready, and have been so for longer than between two crashes.
 func (w *Workload) MayHaveFailingPods(now time.Time) bool {
 	changedLately := now.Sub(time.Unix(w.statusAt, 0)) < 2*freshness.CrashFreeTime
-	unsettled := w.MayBeDown() || !w.state.Complete || w.state.OnDelete || changedLately
-	return w.state.Replicas > 0 && unsettled
+	unsettled := !w.state.Complete || w.state.OnDelete || changedLately
+	return w.MayBeDown() || (w.state.Replicas > 0 && unsettled)
 }

@@ -28,15 +28,19 @@ func (c Changes) Without(coverage Coverage) Changes {
 }
 
 // Merge returns these changes and others, each source at the later of its times.
-func (c Changes) Merge(others Changes) Changes {
-	all := Changes{}
-	maps.Copy(all, c)
+func (c Changes) Merge(others Changes) Changes { return maps.Clone(c).Add(others) }
+
+// Add is Merge in place, for a caller that collects the changes of many workloads. The receiver may be nil, as for append.
+func (c Changes) Add(others Changes) Changes {
+	if c == nil {
+		c = Changes{}
+	}
 	for source, at := range others {
-		if at.After(all[source]) {
-			all[source] = at
+		if at.After(c[source]) {
+			c[source] = at
 		}
 	}
-	return all
+	return c
 }
 
 // Backdated returns the changes with the given times, for the sources that have one.

@@ -3,6 +3,7 @@
 package serving
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -39,7 +40,10 @@ type Workload struct {
 
 // Of is the one definition of an outage.
 func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
-	if w.Replicas == 0 || For(w.State, pods, now, 0) {
+	// A DaemonSet keeps its Pod on a node that is down, and no longer counts that node among its replicas.
+	stranded := func(pod freshness.Pod) bool { return !pod.Terminating() && !pod.NodeLostAt.IsZero() }
+	wantsPods := w.Replicas > 0 || (w.Misscheduled > 0 && slices.ContainsFunc(pods, stranded))
+	if !wantsPods || For(w.State, pods, now, 0) {
 		return Up
 	}
 	var live int

@@ -40,7 +40,7 @@ func Suspects(
 		r := &requests[i]
 		statuses[r.Spec.TargetRef] = &r.Status
 		if r.Status.Gate != nil {
-			waiting[r.Namespace] = waiting[r.Namespace].Merge(requeststatus.Changes(r.Status.Causes))
+			waiting[r.Namespace] = waiting[r.Namespace].Add(requeststatus.Changes(r.Status.Causes))
 		}
 	}
 	all, err := resolver.Workloads.InNamespace(ctx, namespace)

@@ -50,7 +50,7 @@ func (i *inventory) check() *Report {
 		if requeststatus.IsStalled(&request.Status) {
 			c.stalled[request.Namespace] = append(c.stalled[request.Namespace], request)
 		}
-		c.requested[request.Namespace] = c.requested[request.Namespace].Merge(facts.ChangesIn(&request.Status))
+		c.requested[request.Namespace] = c.requested[request.Namespace].Add(facts.ChangesIn(&request.Status))
 	}
 	for _, o := range i.owners {
 		for _, reference := range i.followedReferences(o) {

@@ -68,7 +68,7 @@ func writeGroups(w *text.Writer, consumers []Consumer) {
 	var firsts []Consumer
 	others := map[string][]string{}
 	for _, c := range consumers {
-		if i := slices.IndexFunc(firsts, c.isRoutineLike); i >= 0 {
+		if i := slices.IndexFunc(firsts[:min(len(firsts), maxRows)], c.isRoutineLike); i >= 0 {
 			others[firsts[i].Owner] = append(others[firsts[i].Owner], c.Owner)
 		} else {
 			firsts = append(firsts, c)

@@ -32,7 +32,8 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
-const pageSize = 1000
+// pageSize is that of kubectl. A scan holds one page of each kind at the same time.
+const pageSize = 500
 
 // installed is what a scan reads of KICK itself, once for all namespaces.
 type installed struct {

@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/requeststatus"
@@ -76,13 +77,14 @@ const timestampTolerance = 10 * time.Second
 // Of makes the timeline of requests and events since a time.
 func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.Time) Timeline {
 	t := Timeline{From: from, Now: now, Lanes: []Lane{}}
+	index := indexEvents(events)
 	for i := range requests {
 		r := &requests[i]
 		lane := Lane{
 			Namespace: r.Namespace, Workload: strings.ToLower(string(r.Spec.TargetRef.Kind)) + "/" + r.Spec.TargetRef.Name,
 		}
 		lane.addChanges(&r.Status)
-		lane.addEvents(eventsOf(r, events), now)
+		lane.addEvents(index.of(r), now)
 		lane.addStatus(r, now)
 		lane.closeEndedItems(&r.Status)
 		lane.addHistory(r.Status.History, now)
@@ -103,23 +105,27 @@ func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.T
 	return t
 }
 
-// eventsOf finds the events that regard a request or its workload, in order.
-func eventsOf(r *v1alpha1.KickRequest, events []corev1.Event) (found []corev1.Event) {
-	for _, event := range events {
-		regarding := event.InvolvedObject
-		target := r.Spec.TargetRef
-		ofRequest := regarding.Kind == "KickRequest" && regarding.Name == r.Name && regarding.UID == r.UID
-		ofWorkload := regarding.Kind == string(target.Kind) && regarding.Name == target.Name && regarding.UID == target.UID
-		matches := ofRequest || ofWorkload
-		if matches && event.Namespace == r.Namespace {
-			found = append(found, event)
-		}
+// eventIndex has the events by the UID of the object that they regard.
+type eventIndex map[types.UID][]*corev1.Event
+
+func indexEvents(events []corev1.Event) eventIndex {
+	index := eventIndex{}
+	for i := range events {
+		uid := events[i].InvolvedObject.UID
+		index[uid] = append(index[uid], &events[i])
 	}
-	slices.SortStableFunc(found, func(a, b corev1.Event) int { return eventTime(a).Compare(eventTime(b)) })
+	return index
+}
+
+// of finds the events that regard a request or its workload, in order.
+func (index eventIndex) of(r *v1alpha1.KickRequest) []*corev1.Event {
+	found := slices.Concat(index[r.UID], index[r.Spec.TargetRef.UID])
+	found = slices.DeleteFunc(found, func(event *corev1.Event) bool { return event.Namespace != r.Namespace })
+	slices.SortStableFunc(found, func(a, b *corev1.Event) int { return eventTime(a).Compare(eventTime(b)) })
 	return found
 }
 
-func eventTime(event corev1.Event) time.Time {
+func eventTime(event *corev1.Event) time.Time {
 	if !event.EventTime.IsZero() {
 		return event.EventTime.Time
 	}
@@ -135,9 +141,9 @@ var kindOfEvent = map[string]Kind{
 }
 
 // addEvents adds an item for each event. Each event also ends the wait or rollout before it.
-func (l *Lane) addEvents(events []corev1.Event, now time.Time) {
+func (l *Lane) addEvents(events []*corev1.Event, now time.Time) {
 	for _, event := range events {
-		item := Item{Kind: kindOfEvent[event.Reason], From: eventTime(event), Text: event.Message, reason: report.RequestReasonIn(&event)}
+		item := Item{Kind: kindOfEvent[event.Reason], From: eventTime(event), Text: event.Message, reason: report.RequestReasonIn(event)}
 		if item.Kind == "" {
 			continue
 		}

@@ -58,9 +58,10 @@ type Manager struct {
 	// working is true until no job is due. The worker hands control back to the event queue through yield.
 	working bool
 	yield   chan struct{}
-	// scraping is true during a scrape. Its reads meet no fault, so that a history is the same without it.
+	// scraping is true during a scrape. Its reads meet no random fault, so that a history is the same without it.
 	scraping    bool
 	ScrapeReads int
+	ScrapesFail bool
 
 	// sendMutex serializes the reads that one reconcile makes concurrently.
 	sendMutex               sync.Mutex
