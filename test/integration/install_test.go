@@ -90,6 +90,14 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		Eventually(func() (string, error) { return readinessChecks(ctx, home) }).WithContext(ctx).Should(ContainSubstring("[+]trust ok"))
 	}, NodeTimeout(pollTimeout*4))
 
+	It("lets the last node be drained", func(ctx SpecContext) {
+		home := newNamespace(ctx)
+		install(ctx, home, chart, "")
+		DeferCleanup(func(ctx context.Context) { kubectl(ctx, "uncordon", "--selector", corev1.LabelHostname) })
+		kubectl(ctx, "drain", "--selector", corev1.LabelHostname, "--pod-selector", "app.kubernetes.io/instance="+release, "--timeout=2m")
+		Eventually(func() ([]testbed.PodProcess, error) { return bed.Pods(home, kickSelector) }).WithContext(ctx).Should(BeEmpty())
+	}, NodeTimeout(pollTimeout*4))
+
 	It("leaves nothing behind that blocks anything", func(ctx SpecContext) {
 		home := newNamespace(ctx)
 		namespace := newNamespace(ctx)

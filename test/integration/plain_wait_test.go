@@ -10,6 +10,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -68,6 +69,43 @@ var _ = Describe("A wait without flags", func() {
 		rewrite(ctx, nightly, newPassword)
 		passes("secret/nightly", expecting(newPassword))
 	}, NodeTimeout(pollTimeout*3))
+
+	It("passes after helm upgrade, with and without a checksum", func(ctx SpecContext) {
+		f := helmFixtureIn(ctx, "phase=,hooked=false,checksum=true")
+		withChecksum := &appsv1.Deployment{ObjectMeta: metadata(f.namespace, "client")}
+		waitForPhase(ctx, v1alpha1.PhaseNoLongerRequired, withChecksum)
+		helmSucceeds(ctx, f.upgrade(ctx, "value=two"))
+		waits := []pluginProcess{
+			startPlugin(ctx, "wait", "secret/db", "-n", f.namespace), startPlugin(ctx, "wait", "--all", "-n", f.namespace),
+		}
+		finishRollouts(ctx, withChecksum)
+		for _, wait := range waits {
+			wait.exits(ctx, 0)
+		}
+		expectRestarts(ctx, 1, f.web)
+		Expect(stampOf(ctx, withChecksum)).To(BeEmpty())
+	}, NodeTimeout(pollTimeout*3))
+
+	It("passes beside an unmanaged workload, and under adoption: Trust after a timely restart", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		db := secret(namespace, "db", "1")
+		web := deployment(namespace, "web", envFromSecret("db"))
+		web.Labels = map[string]string{"restart": "yes"}
+		create(ctx, db, web, deployment(namespace, "unmanaged"))
+		waitForRollouts(ctx, web)
+		nextSecond()
+		rewrite(ctx, db, "2")
+		nextSecond()
+		kubectl(ctx, "rollout", "restart", "deployment/web", "-n", namespace)
+		waitForRollouts(ctx, web)
+		create(ctx, policyWith(namespace, func(p *v1alpha1.KickPolicySpec) {
+			p.Adoption = v1alpha1.AdoptionTrust
+			p.Discovery.WorkloadSelector = metav1.LabelSelector{MatchLabels: web.Labels}
+		}))
+		out := pluginOutput(ctx, "wait", "--all", "-n", namespace, "--timeout", pollTimeout.String())
+		Expect(out).To(ContainSubstring("deployment/unmanaged: skipped"))
+		expectRestarts(ctx, 1, web)
+	}, NodeTimeout(pollTimeout*2))
 
 	It("fails for a synced Secret unless it sees the change on its way", func(ctx SpecContext) {
 		namespace, source, web := adoptedWeb(ctx)
