@@ -32,8 +32,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
-// pageSize is that of kubectl. A scan holds one page of each kind at the same time.
-const pageSize = 500
+const pageSize = 1000
 
 // installed is what a scan reads of KICK itself, once for all namespaces.
 type installed struct {
@@ -112,7 +111,8 @@ type readTask struct {
 	list      *[]string
 }
 
-// read lists the Pods last. A workload whose rollout is complete then has none of its former Pods in the list, except terminating ones.
+// read lists the Pods after the workloads. A workload whose rollout is complete then has none of its former Pods in the list, except
+// terminating ones. The sources come last, when it is known which of them matter.
 func (i *inventory) read(ctx context.Context) error {
 	i.sources = map[v1alpha1.SourceKind]metadataByName{}
 	i.refusals = map[string]error{}
@@ -129,13 +129,6 @@ func (i *inventory) read(ctx context.Context) error {
 	if i.query.OldValue != nil {
 		tasks = append(tasks, readTask{i.searchJobs, "Jobs: you do not have permission to list them", &i.forbiddenReads})
 	}
-	for _, kind := range source.Kinds() {
-		wanted := i.query.Source.Kind == "" || i.query.Source.Kind == kind
-		if wanted && !i.query.BeforeRevocation && !i.query.readsValues() {
-			readKind := func(ctx context.Context) error { return i.readSources(ctx, kind) }
-			tasks = append(tasks, readTask{readKind, sourcesForbidden(kind), &i.forbiddenReads})
-		}
-	}
 	if err := readConcurrently(ctx, tasks); err != nil {
 		return err
 	}
@@ -148,8 +141,8 @@ func (i *inventory) read(ctx context.Context) error {
 		err = i.readSourcesWithValues(ctx)
 	case i.query.BeforeRevocation:
 		err = i.readLastWrite(ctx)
-	case i.ledgerForbidden:
-		i.queryRecords(ctx)
+	default:
+		err = i.readMetadata(ctx)
 	}
 	if err == nil && i.pods == 0 && i.query.In.Selector == nil {
 		return i.CheckNamespace(ctx, i.namespace)

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -15,15 +16,51 @@ import (
 	"github.com/kick-dev/kick/internal/core/toolannotation"
 )
 
+// readMetadata reads the sources of a scan that compares no values.
+func (i *inventory) readMetadata(ctx context.Context) error {
+	var tasks []readTask
+	for _, kind := range source.Kinds() {
+		if i.query.Source.Kind == "" || i.query.Source.Kind == kind {
+			readKind := func(ctx context.Context) error { return i.readSources(ctx, kind) }
+			tasks = append(tasks, readTask{readKind, sourcesForbidden(kind), &i.forbiddenReads})
+		}
+	}
+	if err := readConcurrently(ctx, tasks); err != nil {
+		return err
+	}
+	if i.addListedSources(); i.ledgerForbidden {
+		i.queryRecords(ctx)
+	}
+	return nil
+}
+
+// mayReport returns a function that rules out the sources which no result needs. Most sources of a cluster have no reader.
+func (i *inventory) mayReport() func(source.Key) bool {
+	if named := i.query.Source; named.Name != "" {
+		return func(key source.Key) bool { return key.Source == named }
+	}
+	used := i.usedSources()
+	withPatterns := sets.New[string]()
+	for _, o := range i.owners {
+		if _, patterns := o.effective.NamedSources(); len(patterns) > 0 {
+			withPatterns.Insert(o.namespace)
+		}
+	}
+	return func(key source.Key) bool {
+		return i.query.readsValues() || used.Has(key) || withPatterns.Has(key.Namespace)
+	}
+}
+
 // readSources keeps the metadata of the sources of one kind.
 func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (err error) {
 	found := metadataByName{}
+	mayReport := i.mayReport()
 	keep := func(object client.Object) {
 		key := source.KeyOf(kind, object)
 		if i.query.readsValues() {
 			i.readValues(ctx, key, object)
 		}
-		if named := i.query.Source; named.Name == "" || named == key.Source {
+		if mayReport(key) {
 			kept := meta.AsPartialObjectMetadata(object)
 			dropValues(kept.Annotations)
 			found[client.ObjectKeyFromObject(object)] = kept
