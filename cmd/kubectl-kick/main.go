@@ -20,7 +20,13 @@ import (
 // version is set by the linker.
 var version string
 
+// gcPercent is below Go's default, because a command keeps most of what it reads until it ends, and CI runners have little memory.
+const gcPercent = 70
+
 func main() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	streams := genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr}
 	build, _ := debug.ReadBuildInfo()

@@ -85,6 +85,7 @@ func (i *inventory) check() *Report {
 	if i.query.OldValue != nil {
 		c.reportSearch(report)
 	}
+	report.Sources = slices.Grow(report.Sources, len(c.histories))
 	for _, h := range c.histories {
 		if i.query.Source.Name != "" {
 			rotation := i.query.Rotation
