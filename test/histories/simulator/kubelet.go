@@ -271,6 +271,7 @@ func (p *Pod) probe() {
 		return k.containerState == shown && working
 	}
 	switch {
+	case p.startedAt.IsZero(): // No kubelet has the Pod yet.
 	case p.Ready || p.probing || p.OnLostNode() || !slices.EqualFunc(p.Containers, p.published, serves):
 	case p.Workload.Timing.Stuck:
 		p.probeAfter(time.Minute)
