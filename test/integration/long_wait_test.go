@@ -53,7 +53,9 @@ var _ = Describe("After a wait", Ordered, func() {
 		end := time.Now().Add(shortOrFull(2*time.Minute, 10*time.Minute))
 		Eventually(time.Now).WithContext(ctx).WithTimeout(time.Until(end) + pollTimeout).WithPolling(time.Second).
 			Should(BeTemporally(">=", end))
-		Expect(kickWrites(namespace, mark)).To(BeEmpty())
+		// Nobody knows when a pause ends, so KICK reports it once, when it has become long.
+		reportOfPause := HaveExactElements("update kickrequests status deployment-paused 200", HavePrefix("create events  paused."))
+		Eventually(func() []string { return kickWrites(namespace, mark) }).WithContext(ctx).Should(Or(BeEmpty(), reportOfPause))
 	}, NodeTimeout(15*time.Minute))
 
 	It("a paused Deployment is still paused, and restarts once when it is resumed", func(ctx SpecContext) {
