@@ -39,5 +39,6 @@ func (w *Workload) MayBeDown() bool {
 func (w *Workload) MayHaveFailingPods(now time.Time) bool {
 	changedLately := now.Sub(time.Unix(w.statusAt, 0)) < 2*freshness.CrashFreeTime
 	unsettled := !w.state.Complete || w.state.OnDelete || changedLately
-	return w.MayBeDown() || (w.state.Replicas > 0 && unsettled)
+	hasUnsettledPods := w.state.Replicas > 0 && unsettled
+	return w.MayBeDown() || hasUnsettledPods
 }

@@ -66,7 +66,8 @@ func TestAListFromBeforeTheEndOfTheSoakDoesNotEndIt(t *testing.T) {
 func TestOnlyThePartitionExcusesAStatefulSetFromItsSoak(t *testing.T) {
 	// The Pod is of a deploy that the cached StatefulSet does not show yet.
 	r := newRollout(notReadyPod("web-1", "web-3", freshness.Health{}))
-	r.State.Replicas, r.State.Partitioned = 1, true
+	r.State.Replicas = 1
+	r.State.Partitioned = true
 	for allBelow, pending := range map[bool]bool{false: true, true: false} {
 		r.State.AllBelowPartition = allBelow
 		if got := r.Readiness(Restart{}).Soak(time.Minute); got.Pending() != pending {

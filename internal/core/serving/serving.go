@@ -42,7 +42,8 @@ type Workload struct {
 func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
 	// A DaemonSet keeps its Pod on a node that is down, and no longer counts that node among its replicas.
 	stranded := func(pod freshness.Pod) bool { return !pod.Terminating() && !pod.NodeLostAt.IsZero() }
-	wantsPods := w.Replicas > 0 || (w.Misscheduled > 0 && slices.ContainsFunc(pods, stranded))
+	lostItsNodes := w.Misscheduled > 0 && slices.ContainsFunc(pods, stranded)
+	wantsPods := w.Replicas > 0 || lostItsNodes
 	if !wantsPods || For(w.State, pods, now, 0) {
 		return Up
 	}
