@@ -134,6 +134,9 @@ type SourceRecord struct {
 	//
 	// +optional
 	Reborn bool `json:"reborn,omitempty"`
+
+	// Encoded is not stored. A writer that still has the result of MarshalJSON for this record may set it, to save that work.
+	Encoded []byte `json:"-"`
 }
 
 // RecordedSpan is a period of time in the record of a source.
@@ -159,6 +162,9 @@ type recordFields SourceRecord
 
 // MarshalJSON implements json.Marshaler.
 func (r SourceRecord) MarshalJSON() ([]byte, error) {
+	if r.Encoded != nil {
+		return r.Encoded, nil
+	}
 	text, err := json.Marshal(recordFields(r))
 	if err != nil {
 		return nil, err

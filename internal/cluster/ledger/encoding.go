@@ -1,7 +1,9 @@
 package ledger
 
 import (
+	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -135,11 +137,28 @@ func recordSize(source sourceref.Source, record sourcerecord.Record) int {
 	return size
 }
 
-// encodeAll lists records in a stable order, so that equal content is stored as equal bytes.
-func encodeAll(records map[sourceref.Source]sourcerecord.Record) []v1alpha1.SourceRecord {
-	list := make([]v1alpha1.SourceRecord, 0, len(records))
+// encodedRecords are the records of one write, each with its encoding.
+type encodedRecords map[sourceref.Source]*encodedRecord
+
+type encodedRecord struct {
+	record sourcerecord.Record
+	stored v1alpha1.SourceRecord
+}
+
+// update encodes the records that are new or have changed. It lists all in a stable order, so that equal content is stored as equal bytes.
+func (e encodedRecords) update(records map[sourceref.Source]sourcerecord.Record) (list []v1alpha1.SourceRecord, err error) {
+	list = make([]v1alpha1.SourceRecord, 0, len(records))
+	var record sourcerecord.Record // It escapes to the heap, so the loop shares one.
 	for _, source := range slices.SortedFunc(maps.Keys(records), sourceref.Source.Compare) {
-		list = append(list, encode(source, records[source]))
+		known := e[source]
+		if record = records[source]; known == nil || !reflect.DeepEqual(&known.record, &record) {
+			known = &encodedRecord{record, encode(source, record)}
+			if known.stored.Encoded, err = known.stored.MarshalJSON(); err != nil {
+				return nil, fmt.Errorf("encode the record of %s: %w", source, err)
+			}
+			e[source] = known
+		}
+		list = append(list, known.stored)
 	}
-	return list
+	return list, nil
 }

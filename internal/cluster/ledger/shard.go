@@ -1,8 +1,10 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"weak"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,6 +32,9 @@ type shard struct {
 	records         map[sourceref.Source]sourcerecord.Record
 	// updates counts the changes of records that were applied in memory. storedUpdates counts how many of them are durable.
 	updates, storedUpdates int
+	// lastWrite lets a series of writes encode only what has changed. It is weak, so that a shard at rest costs no further memory. Only the
+	// writer of the namespace uses it.
+	lastWrite weak.Pointer[encodedRecords]
 }
 
 // shardContent is the planned state of a shard.
@@ -96,6 +101,12 @@ func (s *shard) applyWrite(resourceVersion string, written *shardContent, change
 func (s *Store) save(
 	ctx context.Context, namespace string, shard *shard, records map[sourceref.Source]sourcerecord.Record,
 ) (string, error) {
+	encoded := cmp.Or(shard.lastWrite.Value(), &encodedRecords{})
+	shard.lastWrite = weak.Make(encoded)
+	list, err := encoded.update(records)
+	if err != nil {
+		return "", err
+	}
 	return s.write(ctx, &v1alpha1.KickLedger{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace:       s.namespace,
@@ -103,7 +114,7 @@ func (s *Store) save(
 			ResourceVersion: shard.resourceVersion,
 		},
 		SourceNamespace: namespace,
-		Records:         encodeAll(records),
+		Records:         list,
 	})
 }
 
