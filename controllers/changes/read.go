@@ -49,11 +49,16 @@ func (c *Controller) policyExistedAtCreation(ctx context.Context, key source.Key
 // may have started with content that was replaced before KICK could read it, and that matters if the old content returns.
 //
 // The search ends at a version that has the content and the timestamp of the record, so a heartbeat in an annotation costs no more reads.
+// Usually the watch has shown that KICK has missed no version, and there is no search.
 func (c *Controller) versionsSince(
 	ctx context.Context, key source.Key, record *sourcerecord.Record, latest sourcerecord.SourceState,
 ) ([]sourcerecord.SourceState, error) {
 	states := []sourcerecord.SourceState{latest}
 	for states[0].Differs(record) {
+		if c.updates.adjacent(key, record.ResourceVersion, states[0].ResourceVersion) {
+			states[0].PreviousVersion = record.ResourceVersion
+			break
+		}
 		if len(states) == maxVersions {
 			states[0].MayFollowUnread = true
 			break

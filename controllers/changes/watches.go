@@ -69,6 +69,11 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 			created(ctx, e, q)
 		}
 	}
+	updated := handle.UpdateFunc
+	handle.UpdateFunc = func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q queue.Queue[source.Key]) {
+		c.updates.record(source.KeyOf(kind, e.ObjectNew), e.ObjectOld, e.ObjectNew)
+		updated(ctx, e, q)
+	}
 	handle.DeleteFunc = func(_ context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[source.Key]) {
 		key := source.KeyOf(kind, e.Object)
 		if !e.DeleteStateUnknown { // After a broken watch, the deletion may be long ago.

@@ -2,7 +2,7 @@ package main
 
 // The targets for calls to the API server. README.md lists the calls of one restart.
 const (
-	requestsPerChange = 19
+	requestsPerChange = 18
 	// requestsPerConsumer includes the waits for the canary and for the concurrency limit.
 	requestsPerConsumer = 16
 	// requestsPerQueuedChange adds the write and the event of a wait for the concurrency limit.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/histories/runner"
 	"github.com/kick-dev/kick/test/histories/simulator"
 )
 
@@ -124,6 +125,27 @@ func TestAFirstStartListsOnlyThePodsOfAWorkloadThatIsUpToDate(t *testing.T) {
 		s.expectRestarts(1)
 		if s.c.RevisionLists == 0 {
 			s.Error("the lists of revisions are not counted")
+		}
+	})
+}
+
+func TestAnEarlierVersionIsReadOnlyIfTheWatchMayHaveMissedOne(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.withDefaults().withLeader()
+		s.rotate("2")
+		s.c.Advance(time.Hour)
+		s.expectRestarts(1)
+		if s.c.EarlierVersionReads > 0 {
+			s.Errorf("%d reads of earlier versions, although the watch has shown the only write", s.c.EarlierVersionReads)
+		}
+
+		s.c.Managers[0].BreakWatches(10 * time.Second)
+		s.rotate("3")
+		s.c.Advance(2 * time.Second)
+		s.rotate("4")
+		s.c.Advance(time.Hour)
+		if versions := s.c.Records().Get(runner.SourceKey(simulator.DB)).Previous; len(versions) != 3 {
+			s.Errorf("the ledger has %d earlier versions, want 1, 2 and 3", len(versions))
 		}
 	})
 }

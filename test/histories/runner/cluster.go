@@ -48,6 +48,8 @@ type Cluster struct {
 	CachedReads int
 	// RevisionLists counts their lists of ReplicaSets and ControllerRevisions.
 	RevisionLists int
+	// EarlierVersionReads counts their reads of a source as it was before a write.
+	EarlierVersionReads int
 	// Writes counts KICK's writes. Events holds the reason of each of its events, and Warnings those of the type Warning.
 	Writes           int
 	Events, Warnings []string

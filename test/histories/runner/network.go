@@ -50,7 +50,7 @@ func (m *Manager) BreakWatches(length time.Duration) {
 		})
 		m.missed = nil
 		for _, at := range missed {
-			m.watch(at, m.c.Objects[at])
+			m.watch(at, m.c.Objects[at], true)
 		}
 	})
 }

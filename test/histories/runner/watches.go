@@ -3,9 +3,11 @@ package runner
 import (
 	"context"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	sources "github.com/kick-dev/kick/internal/cluster/source"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/test/histories/simulator"
@@ -16,7 +18,7 @@ type watches struct{ c *Cluster }
 
 func (w watches) ObjectChanged(at simulator.Address, object client.Object) {
 	for _, m := range w.c.Managers {
-		m.watch(at, object)
+		m.watch(at, object, false)
 	}
 }
 
@@ -54,8 +56,9 @@ func (watches) RolloutObject(state simulator.Rollout) client.Object {
 	return r
 }
 
-// watch delivers a write to the cache and to the handlers. The object is nil if it was deleted.
-func (m *Manager) watch(at simulator.Address, object client.Object) {
+// watch delivers a write to the cache and to the handlers. The object is nil if it was deleted. A listed object may follow versions
+// that the watch has missed.
+func (m *Manager) watch(at simulator.Address, object client.Object, listed bool) {
 	if m.missed != nil {
 		m.missed[at] = true
 		return
@@ -68,6 +71,9 @@ func (m *Manager) watch(at simulator.Address, object client.Object) {
 		delete(m.cache, at)
 		if object != nil {
 			m.cache[at] = slim(object)
+		}
+		if metadata, isSource := m.cache[at].(*metav1.PartialObjectMetadata); isSource && before != nil && !listed {
+			sources.MarkWatchedUpdate(metadata)
 		}
 		m.Changes.handle(at.Kind, before, m.cache[at])
 		m.Restarts.handle(at.Kind, before, m.cache[at])
