@@ -115,7 +115,7 @@ func (d decision) awaitOtherRollout() Step {
 func (d decision) awaitResume() Step {
 	step := d.adviseByReason(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused, "the Deployment is paused")
 	step.Status.Progress = nil
-	return d.withCertificateWarning(step)
+	return step
 }
 
 // cancelRestart stops a restart that stalls the controller of Argo Rollouts. The gate blocks the next restart for the same reason.
