@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -61,10 +62,10 @@ func (o *output) String() string {
 }
 
 // startProcess runs a manager against the API server of the config.
-func startProcess(t *testing.T, config *rest.Config) *child {
+func startProcess(t *testing.T, config *rest.Config, environment ...string) *child {
 	t.Helper()
 	access := clientcmdapi.NewConfig()
-	access.Clusters["c"] = &clientcmdapi.Cluster{Server: config.Host, CertificateAuthorityData: config.CAData}
+	access.Clusters["c"] = &clientcmdapi.Cluster{Server: config.Host, CertificateAuthorityData: config.CAData, TLSServerName: config.ServerName}
 	access.Contexts["c"] = &clientcmdapi.Context{Cluster: "c"}
 	access.CurrentContext = "c"
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
@@ -74,7 +75,7 @@ func startProcess(t *testing.T, config *rest.Config) *child {
 	p := &child{probes: fmt.Sprintf("127.0.0.1:%d", freePort(t)), output: &output{}}
 	p.command = exec.Command(os.Args[0], "--namespace=kick-system", "--webhook=false", "--metrics-bind-address=0",
 		"--health-probe-bind-address="+p.probes)
-	p.command.Env = []string{role + "=manager", "KUBECONFIG=" + kubeconfig, "HOME=" + t.TempDir()}
+	p.command.Env = append([]string{role + "=manager", "KUBECONFIG=" + kubeconfig, "HOME=" + t.TempDir()}, environment...)
 	p.command.Stdout = p.output
 	p.command.Stderr = p.output
 	if err := p.command.Start(); err != nil {
@@ -102,6 +103,27 @@ func (p *child) probe(path string) int {
 }
 
 func (p *child) hasLogged(text string) bool { return strings.Contains(p.output.String(), text) }
+
+func TestTheManagerReachesItsAPIServerBesideAProxy(t *testing.T) {
+	var direct, proxied atomic.Bool
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		proxied.Store(true)
+		w.WriteHeader(http.StatusProxyAuthRequired)
+	}))
+	t.Cleanup(proxy.Close)
+	_, config := apiServer(t, func(w http.ResponseWriter, _ *http.Request) {
+		direct.Store(true)
+		w.WriteHeader(http.StatusServiceUnavailable)
+	})
+	const host = "0.0.0.0" // It leads to the loopback interface too, but Go does not exempt it from a proxy.
+	config.ServerName = "127.0.0.1"
+	config.Host = strings.Replace(config.Host, config.ServerName, host, 1)
+	startProcess(t, config, "HTTPS_PROXY="+proxy.URL, "KUBERNETES_SERVICE_HOST="+host)
+	eventually(t, "the manager sends a request", func() bool { return direct.Load() || proxied.Load() })
+	if proxied.Load() {
+		t.Error("the manager has asked the proxy for its API server")
+	}
+}
 
 func TestAReplicaWithoutAnAPIServerIsAliveAndNotReady(t *testing.T) {
 	server, config := apiServer(t, http.NotFound)

@@ -72,16 +72,20 @@ func TestAPlainWaitFailsAfterTheOldValueHasComeBack(t *testing.T) {
 func TestAWaitForAWorkloadFailsIfItsChangeIsTakenBack(t *testing.T) {
 	for name, tc := range map[string]struct {
 		first, then, failure string
-		frozen               bool
+		frozen, read         bool
 	}{
-		"after a crash":    {first: "2" + string(simulator.Crashes), then: "1", failure: "went back to an earlier value"},
-		"before a restart": {first: "2", then: "1", failure: "went back to an earlier value", frozen: true},
-		"a further change": {first: "2" + string(simulator.Crashes), then: "3"},
+		"once KICK has read it": {first: "2", then: "1", failure: "went back to an earlier value", frozen: true, read: true},
+		"after a crash":         {first: "2" + string(simulator.Crashes), then: "1", failure: "went back to an earlier value"},
+		"before a restart":      {first: "2", then: "1", failure: "went back to an earlier value", frozen: true},
+		"a further change":      {first: "2" + string(simulator.Crashes), then: "3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			forEachWaiter(t, func(s *scenario, editor bool) {
 				s.suspend(tc.frozen)
 				s.rotate(tc.first)
+				if tc.read {
+					s.c.Advance(10 * time.Second)
+				}
 				s.c.After(time.Minute, func() { s.rotate(tc.then) })
 				s.expectWait(runner.WaitFor(s.w), editor, tc.failure)
 			})
