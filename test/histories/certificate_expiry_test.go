@@ -36,6 +36,9 @@ func TestAWaitForSomebodyElseWarnsOfTheCertificateInItsLastWeek(t *testing.T) {
 		"OnDelete": {
 			v1alpha1.StatefulSet, func(spec *simulator.WorkloadSpec) { spec.OnDelete = true }, v1alpha1.ReasonAwaitingManualReplacement,
 		},
+		"a pause": {
+			v1alpha1.Deployment, func(spec *simulator.WorkloadSpec) { spec.Paused = true }, v1alpha1.ReasonPaused,
+		},
 		"a stuck deploy": {
 			v1alpha1.Deployment, func(spec *simulator.WorkloadSpec) { spec.ID.ImageMissing = true }, v1alpha1.ReasonRolloutBlocked,
 		},
