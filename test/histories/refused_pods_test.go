@@ -77,3 +77,19 @@ func TestNobodyIsToldToDeletePodsThatTheNamespaceWouldRefuse(t *testing.T) {
 		}
 	}
 }
+
+func TestNobodyIsToldToResumeADeploymentWhoseNextPodsTheNamespaceMayRefuse(t *testing.T) {
+	s := recreating(t).underPodSecurity()
+	s.w.PauseRollouts()
+	for _, next := range []func(){s.w.DeployNextImage, func() { s.c.Advance(time.Minute) }} {
+		next()
+		output := runner.Terminal{Cluster: s.c}.Run("explain deployment/web")
+		if !strings.Contains(output, "may refuse the new Pods") || strings.Contains(output, "rollout resume") {
+			t.Errorf("explain prints:\n%s", output)
+		}
+	}
+	s.c.EnforcePodSecurity(simulator.Namespace, false)
+	if output := (runner.Terminal{Cluster: s.c}).Run("explain deployment/web"); !strings.Contains(output, "rollout resume") {
+		t.Errorf("at a lower level, explain prints:\n%s", output)
+	}
+}

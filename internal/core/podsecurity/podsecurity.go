@@ -76,13 +76,18 @@ func (c *Check) Add(pod *corev1.Pod) {
 }
 
 // Refusal says why the namespace would refuse a new Pod of a revision. It is empty if no Pod of that revision shows a reason.
+// While the template has no revision, as in a paused Deployment, it may be like that of any Pod.
 func (c Check) Refusal(current *rollout.Revision) string {
+	verb := "would"
+	if current == nil {
+		verb = "may"
+	}
 	replacesAnyRevision := current != nil && current.ByEviction // Each ReplicaSet replaces its own Pods.
 	for _, s := range c.samples {
-		comesBack := current.Has(s.origin) || replacesAnyRevision
+		comesBack := current == nil || current.Has(s.origin) || replacesAnyRevision
 		if s.violations != "" && comesBack {
 			return textutil.JoinParts(
-				fmt.Sprintf("the namespace enforces the Pod Security level %s, so it would refuse the new Pods", c.level),
+				fmt.Sprintf("the namespace enforces the Pod Security level %s, so it %s refuse the new Pods", c.level, verb),
 				"the running Pods violate it: "+s.violations)
 		}
 	}
