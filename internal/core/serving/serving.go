@@ -3,6 +3,7 @@
 package serving
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -90,8 +91,8 @@ func takesTraffic(state rollout.State, pod *freshness.Pod) bool {
 	return state.ActiveReplicaSet == "" || pod.Origin.Controller == state.ActiveReplicaSet
 }
 
-// isTroubled is for a Pod that does not serve.
+// isTroubled is for a Pod that does not serve. A late start does not end an outage, because only a Pod that serves does.
 func isTroubled(pod *freshness.Pod, now time.Time) bool {
-	neverStarts := pod.StartedAt.IsZero() && now.Sub(pod.CreatedAt) >= maxPending
-	return pod.Fails(now) || pod.Restarted || pod.CannotStart || !pod.NodeLostAt.IsZero() || neverStarts
+	late := cmp.Or(pod.StartedAt, now).Sub(pod.CreatedAt) >= maxPending
+	return pod.Fails(now) || pod.Restarted || pod.CannotStart || !pod.NodeLostAt.IsZero() || late
 }

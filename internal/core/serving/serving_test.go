@@ -131,6 +131,8 @@ func TestLevel(t *testing.T) {
 		"no such image":                       {one, pods{pod(5, waiting("ImagePullBackOff"))}, serving.Down},
 		"a key is missing":                    {one, pods{pod(5, waiting("CreateContainerConfigError"))}, serving.Down},
 		"it never starts":                     {one, pods{pod(300, waiting("ContainerCreating"))}, serving.Down},
+		"it starts after a long outage":       {one, pods{pod(900, running(5))}, serving.Down},
+		"its init container ends late":        {one, pods{pod(900, initializing(890), running(5))}, serving.Down},
 		"the old Pod never stops":             {one, pods{pod(9000, stopping(300))}, serving.Down},
 		"its Pods are refused":                {refused, nil, serving.Down},
 		"no Pod comes":                        {one, nil, serving.Down},
