@@ -29,11 +29,6 @@ updates:
       - {dependency-name: k8s.io/pod-security-admission, update-types: ["version-update:semver-minor"]}
       # Later versions have another module path than k8s.io/apiserver imports.
       - {dependency-name: github.com/google/cel-go, versions: [">= 0.32.0"]}
-      # KICK has to match patterns as Argo CD does.
-      - dependency-name: github.com/gobwas/glob
-      # Later versions need a newer Go than go.mod asks for. Remove these rules when you raise that version.
-      - dependency-name: github.com/onsi/ginkgo/v2
-      - dependency-name: github.com/onsi/gomega
 
   - package-ecosystem: gomod
     directories:

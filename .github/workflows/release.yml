@@ -40,7 +40,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false # Nothing that another run wrote may get into a release.
       - run: make release VERSION="$GITHUB_REF_NAME" REPOSITORY="$GITHUB_REPOSITORY"
@@ -67,13 +67,11 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
-      # Go checks a module's version and a toolchain against its checksum database, so a moved tag cannot change them.
-      - run: go install github.com/sigstore/cosign/v3/cmd/cosign@v3.1.6
-        env:
-          GOTOOLCHAIN: auto # cosign needs a newer Go than KICK.
+      # Go checks a module's version against its checksum database, so a moved tag cannot change it.
+      - run: go install github.com/sigstore/cosign/v3/cmd/cosign@v3.1.7
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: dist

@@ -90,7 +90,7 @@ func TestThePluginIsBuiltForAllClientPlatforms(t *testing.T) {
 // A released command, in miniature: it has one dependency, which its bill of materials has to name. It avoids fmt, to
 // compile quickly for other platforms.
 const (
-	sampleModule = "module example.test/sample\n\ngo 1.26\n\nrequire example.test/part v1.0.0\n\nreplace example.test/part => ./part\n"
+	sampleModule = "module example.test/sample\n\ngo 1.27\n\nrequire example.test/part v1.0.0\n\nreplace example.test/part => ./part\n"
 	sampleMain   = `package main
 
 import (
@@ -117,7 +117,7 @@ func sample(t *testing.T, platforms string) *release {
 	for name, text := range map[string]string{
 		"go.mod": sampleModule, "cmd/manager/main.go": sampleMain, "cmd/kubectl-kick/main.go": sampleMain, "LICENSE": "our terms",
 		"part/LICENSE.md": "their terms", "part/NOTICE": "their notice",
-		"part/go.mod": "module example.test/part\n\ngo 1.26\n", "part/part.go": "package part\n",
+		"part/go.mod": "module example.test/part\n\ngo 1.27\n", "part/part.go": "package part\n",
 		"kick/templates/generated/crd.a.yaml": "", "kick/values.yaml": "image: {repository: registry/kick}",
 	} {
 		write(t, filepath.Join(root, name), text)

@@ -1,12 +1,12 @@
 module github.com/kick-dev/kick/test/pictures
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.8
+toolchain go1.27.5
 
 require (
-	github.com/chromedp/cdproto v0.160.1
-	github.com/chromedp/chromedp v0.23.1
+	github.com/chromedp/cdproto v0.162.8
+	github.com/chromedp/chromedp v0.25.0
 	github.com/quasilyte/go-ruleguard/dsl v0.3.23
 )
 

@@ -120,7 +120,7 @@ func newTestBuilder(t *testing.T, manager string) (*builder, *strings.Builder) {
 
 	root := t.TempDir()
 	source := filepath.Join(root, "test", "testbed", "components", kubernetesModule.name)
-	write(t, filepath.Join(source, "go.mod"), "module kubernetes\n\ngo 1.26\n")
+	write(t, filepath.Join(source, "go.mod"), "module kubernetes\n\ngo 1.27\n")
 	write(t, filepath.Join(source, "main.go"), `package main
 
 import "os"

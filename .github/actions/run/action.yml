@@ -17,7 +17,7 @@ runs:
     - id: go
       uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
-        go-version: "1.26"
+        go-version: "1.27"
         check-latest: true
         cache: false # Its one cache would hold only what the quickest job has built.
     # ~/.cache/kick has the tools and the control planes.

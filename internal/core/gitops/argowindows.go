@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gobwas/glob"
 	"github.com/robfig/cron/v3"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -46,10 +47,10 @@ func (a argoOwner) CheckWindows(now time.Time, manual bool) (closed *Block) {
 	project, known := plane.Projects[a.ProjectName()]
 	name := fmt.Sprintf("AppProject %s/%s", a.ControllerNamespace, a.ProjectName())
 	defer func() {
-		// Argo CD's parsers panic on some globs and schedules that its CRD admits.
+		// Argo CD's parser panics on some schedules that its CRD admits.
 		if cause := recover(); cause != nil {
 			closed = newBlock(requeststatus.ConfigurationError, fmt.Sprintf(
-				"a glob or schedule of %s, or of a project that it inherits from, cannot be parsed for %s: %v", name, a, cause))
+				"a schedule of %s, or of a project that it inherits from, cannot be parsed for %s: %v", name, a, cause))
 		}
 	}()
 	switch {
@@ -69,13 +70,15 @@ func (p *ControlPlane) evaluate(project *Project, a *Application, now time.Time,
 	var matching []window
 	for _, source := range append([]Project{*project}, p.inheritedProjects(project)...) {
 		for _, written := range source.Windows {
+			if err := written.checkGlobs(); err != nil {
+				return unparsable(a, source.Name, err)
+			}
 			if !written.matches(a) {
 				continue
 			}
 			parsed, err := written.parse()
 			if err != nil {
-				return newBlock(requeststatus.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be parsed: %s",
-					a.ControllerNamespace, source.Name, textutil.OnePart(err.Error())))
+				return unparsable(a, source.Name, err)
 			}
 			matching = append(matching, parsed)
 		}
@@ -93,6 +96,11 @@ func (p *ControlPlane) evaluate(project *Project, a *Application, now time.Time,
 		closed.Message += ", and do not open within a year"
 	}
 	return closed
+}
+
+func unparsable(a *Application, project string, err error) *Block {
+	return newBlock(requeststatus.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be parsed: %s",
+		a.ControllerNamespace, project, textutil.OnePart(err.Error())))
 }
 
 // inheritedProjects returns the global projects whose selectors match the labels of the project. Like Argo CD, it stops at an
@@ -116,6 +124,17 @@ func (p *ControlPlane) inheritedProjects(project *Project) []Project {
 		globals = append(globals, source)
 	}
 	return globals
+}
+
+// checkGlobs refuses an invalid glob, because the versions of Argo CD disagree on where its window applies: for some, "{shop,web"
+// matches shop, and for others it matches nothing.
+func (w *SyncWindow) checkGlobs() error {
+	for _, pattern := range slices.Concat(w.Applications, w.Clusters, w.Namespaces) {
+		if _, err := glob.Compile(pattern); err != nil {
+			return fmt.Errorf("glob %q: %w", pattern, err)
+		}
+	}
+	return nil
 }
 
 // matches reports whether a window applies to the Application: to its name, to the name or URL of its cluster as the spec

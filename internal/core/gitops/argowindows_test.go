@@ -96,8 +96,12 @@ func TestSyncWindowsFollowArgoCD(t *testing.T) {
 		"a broken window of another application": {
 			[]syncWindow{syncAllow("x", "1h", func(w *syncWindow) { w.Applications = []string{"other"} })}, day("12:30:00"), false, "",
 		},
-		"a glob that is valid and makes the matcher panic": {
-			[]syncWindow{syncDeny("0 2 * * *", "1h", func(w *syncWindow) { w.Applications = []string{"shop{-*,}"} })},
+		"a glob that only some versions of Argo CD can read": {
+			[]syncWindow{syncDeny("0 12 * * *", "1h", func(w *syncWindow) { w.Applications = []string{"{shop,web"} })},
+			day("12:30:00"), false, v1alpha1.ReasonConfigurationError,
+		},
+		"an invalid glob for namespaces": {
+			[]syncWindow{syncDeny("0 2 * * *", "1h", func(w *syncWindow) { w.Namespaces = []string{"["} })},
 			day("12:30:00"), false, v1alpha1.ReasonConfigurationError,
 		},
 		"a kind in capitals":                  {[]syncWindow{{Kind: "Deny", Schedule: "0 12 * * *", Duration: "1h", Applications: []string{"*"}}}, day("12:30:00"), false, ""},
@@ -126,7 +130,8 @@ func TestASyncWindowMatches(t *testing.T) {
 		"one of two globs":                       {syncWindow{Applications: list("x*", "s?o[a-p]")}, true},
 		"alternatives":                           {syncWindow{Applications: list("{shop,web}")}, true},
 		"a class that is not":                    {syncWindow{Applications: list("[!s]hop")}, false},
-		"a glob that does not compile":           {syncWindow{Applications: list("[")}, false},
+		"an empty alternative":                   {syncWindow{Applications: list("shop{-*,}")}, true},
+		"an empty alternative of another name":   {syncWindow{Applications: list("sh{-*,}")}, false},
 		"a star over the slashes of a URL":       {syncWindow{Clusters: list("*")}, true},
 		"a cluster by its URL":                   {syncWindow{Clusters: list("https://kubernetes.*")}, true},
 		"a cluster by a name the spec has not":   {syncWindow{Clusters: list("in-cluster")}, false},
