@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -71,9 +70,9 @@ func TestTheRecordOfADeletedSourceOutlivesThePolicy(t *testing.T) {
 func TestAForbiddenSourceCostsOneRead(t *testing.T) {
 	f := newFixture(t, 0, "web")
 	web := f.deployment("web")
-	web.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "other"}}}}
+	web.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "v", Secret: &corev1.SecretVolumeSource{SecretName: "other"}}}
 	web.Spec.Template.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "v"}}
-	f.must(f.client.Update(t.Context(), web), f.client.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "other"}}))
+	f.must(f.client.Update(t.Context(), web), f.client.Create(t.Context(), &corev1.Secret{Namespace: "shop", Name: "other"}))
 	f.failBefore = failEach(toRead, errForbidden)
 	if err := f.observe(db); !apierrors.IsForbidden(err) || f.calls[toRead] != 1 {
 		t.Errorf("%d reads, error %v", f.calls[toRead], err)

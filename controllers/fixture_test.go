@@ -32,7 +32,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // fixture is a namespace with Deployments that consume one Secret, on an API server that can reject calls and lose responses.
@@ -62,7 +61,7 @@ const (
 var db = secretKey("db")
 
 func secretKey(name string) source.Key {
-	return source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}}
+	return source.Key{Namespace: "shop", Kind: v1alpha1.Secret, Name: name}
 }
 
 var startTime = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
@@ -73,8 +72,8 @@ func newFixture(t *testing.T, limit int, names ...string) *fixture {
 	f.failBefore = noError
 	f.failAfter = noError
 	objects := []client.Object{
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db", CreationTimestamp: metav1.NewTime(startTime)}},
-		&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}},
+		&corev1.Secret{Namespace: "shop", Name: "db", CreationTimestamp: metav1.NewTime(startTime)},
+		&v1alpha1.KickPolicy{Namespace: "shop", Name: "all"},
 	}
 	for _, name := range names {
 		objects = append(objects, consumerWithPod(name)...)
@@ -170,7 +169,7 @@ func consumerWithPod(name string) []client.Object {
 	started := metav1.NewTime(startTime)
 	return []client.Object{
 		&appsv1.Deployment{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID(name), Generation: 1, CreationTimestamp: started},
+			Namespace: "shop", Name: name, UID: types.UID(name), Generation: 1, CreationTimestamp: started,
 			Spec: appsv1.DeploymentSpec{
 				Replicas: ptr.To[int32](1), Selector: &metav1.LabelSelector{MatchLabels: labels},
 				Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: readerOfDB()},
@@ -178,24 +177,20 @@ func consumerWithPod(name string) []client.Object {
 			Status: appsv1.DeploymentStatus{ObservedGeneration: 1, Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1, AvailableReplicas: 1},
 		},
 		&appsv1.ReplicaSet{
-			ObjectMeta: metav1.ObjectMeta{
-				Namespace: "shop", Name: name + "-1", UID: types.UID(name + "-1"), Labels: pod, CreationTimestamp: started,
-				OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: name, UID: types.UID(name), Controller: new(true)}},
-			},
-			Spec: appsv1.ReplicaSetSpec{Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: pod}, Spec: readerOfDB()}},
+			Namespace: "shop", Name: name + "-1", UID: types.UID(name + "-1"), Labels: pod, CreationTimestamp: started,
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: name, UID: types.UID(name), Controller: new(true)}},
+			Spec:            appsv1.ReplicaSetSpec{Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: pod}, Spec: readerOfDB()}},
 		},
 		&corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{
-				Namespace: "shop", Name: name + "-1-x", Labels: pod, CreationTimestamp: started,
-				OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: name + "-1", UID: types.UID(name + "-1"), Controller: new(true)}},
-			},
-			Spec: readerOfDB(),
+			Namespace: "shop", Name: name + "-1-x", Labels: pod, CreationTimestamp: started,
+			OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: name + "-1", UID: types.UID(name + "-1"), Controller: new(true)}},
+			Spec:            readerOfDB(),
 			Status: corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &started, ContainerStatuses: []corev1.ContainerStatus{{
 				Name: "app", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: started}},
 			}}},
 		},
 		&v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: request.Name(v1alpha1.Deployment, name), UID: types.UID("request-" + name)},
+			Namespace: "shop", Name: request.Name(v1alpha1.Deployment, name), UID: types.UID("request-" + name),
 			Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{
 				APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: name, UID: types.UID(name),
 			}},
@@ -205,7 +200,7 @@ func consumerWithPod(name string) []client.Object {
 
 func readerOfDB() corev1.PodSpec {
 	return corev1.PodSpec{NodeName: "node", Containers: []corev1.Container{{Name: "app", EnvFrom: []corev1.EnvFromSource{{
-		SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}},
+		SecretRef: &corev1.SecretEnvSource{Name: "db"},
 	}}}}}
 }
 

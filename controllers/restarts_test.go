@@ -112,7 +112,7 @@ func TestARestartWaitsForTheFirstReadOfASource(t *testing.T) {
 	f := newFixture(t, 0, "web")
 	d := f.deployment("web")
 	d.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "PASSWORD", ValueFrom: &corev1.EnvVarSource{
-		SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "login"}, Key: "password"},
+		SecretKeyRef: &corev1.SecretKeySelector{Name: "login", Key: "password"},
 	}}}
 	f.must(f.client.Update(t.Context(), d))
 	f.change()
@@ -121,8 +121,8 @@ func TestARestartWaitsForTheFirstReadOfASource(t *testing.T) {
 		t.Fatalf("the restart waits for %s", reason)
 	}
 	incomplete := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "login", CreationTimestamp: metav1.NewTime(f.clock.Now())},
-		Data:       map[string][]byte{"pasword": []byte("1")},
+		Namespace: "shop", Name: "login", CreationTimestamp: metav1.NewTime(f.clock.Now()),
+		Data: map[string][]byte{"pasword": []byte("1")},
 	}
 	f.must(f.client.Create(t.Context(), incomplete))
 	if reason := f.decide("web"); len(f.stamped("web")) > 0 {

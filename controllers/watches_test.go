@@ -54,9 +54,9 @@ func handle[K comparable](f *fixture, loop queue.Loop[K], e watchEvent, q queue.
 
 func TestEachEventQueuesTheKeysThatItConcerns(t *testing.T) {
 	f := newFixture(t, 0, "web")
-	f.must(f.client.Create(t.Context(), &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "ops"}}))
+	f.must(f.client.Create(t.Context(), &v1alpha1.KickNotification{Namespace: "shop", Name: "ops"}))
 	secret := func(namespace, name string) client.Object {
-		return &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+		return &metav1.PartialObjectMetadata{Namespace: namespace, Name: name}
 	}
 	touched := func(object client.Object) watchEvent { return updated(object, func(client.Object) {}) }
 	// An object that is recreated while the watch is down arrives as an update.

@@ -9,7 +9,6 @@ import (
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -38,7 +37,7 @@ func (w *requestWrite) allowed(ctx context.Context, permission authorizationv1.R
 		err = w.reviews.Create(ctx, review)
 		status = review.Status
 	} else {
-		review := &authorizationv1.LocalSubjectAccessReview{ObjectMeta: metav1.ObjectMeta{Namespace: permission.Namespace}, Spec: spec}
+		review := &authorizationv1.LocalSubjectAccessReview{Namespace: permission.Namespace, Spec: spec}
 		err = w.reviews.Create(ctx, review)
 		status = review.Status
 	}
@@ -120,7 +119,7 @@ func requesterCanRead(ctx context.Context, reviews client.Writer) policywarning.
 	request, err := admission.RequestFromContext(ctx)
 	return func(key workload.Key) bool {
 		review := &authorizationv1.LocalSubjectAccessReview{
-			ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace},
+			Namespace: key.Namespace,
 			Spec: accessReviewSpec(request.UserInfo, key.Kind.GroupVersion(), authorizationv1.ResourceAttributes{
 				Resource: strings.ToLower(string(key.Kind)) + "s", Verb: "get", Namespace: key.Namespace, Name: key.Name,
 			}),

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	admissionv1 "k8s.io/api/admission/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -44,7 +43,7 @@ func TestTheGuardDeniesOnlyWhatItHasChecked(t *testing.T) {
 			request := restart(t)
 			request.UserInfo.Username = tc.user
 			body, err := json.Marshal(admissionv1.AdmissionReview{
-				TypeMeta: metav1.TypeMeta{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview"}, Request: &request.AdmissionRequest,
+				APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview", Request: &request.AdmissionRequest,
 			})
 			if err != nil {
 				t.Fatal(err)

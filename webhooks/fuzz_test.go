@@ -53,7 +53,7 @@ func FuzzGuardJudge(f *testing.F) {
 	f.Add("", "", "", uint8(0), uint8(0))
 	f.Add("1", "2", "0,1", uint8(0b11), uint8(0b1000))
 	f.Fuzz(func(t *testing.T, old, updated, history string, present, guards uint8) {
-		w := workloadUpdate{stampHistory: stampHistory{revisionStamps: strings.Split(history, ",")}, historyRead: present&4 != 0, byKICK: present&8 != 0, exempt: present&16 != 0}
+		w := workloadUpdate{revisionStamps: strings.Split(history, ","), historyRead: present&4 != 0, byKICK: present&8 != 0, exempt: present&16 != 0}
 		if present&1 != 0 {
 			w.old = &old
 		}

@@ -32,7 +32,7 @@ func dry(g *policy.Policy) { g.DryRun = true }
 func directRestart(edit func(*workloadUpdate)) workloadUpdate {
 	w := workloadUpdate{
 		old: new("1"), updated: new("2"), guards: []policy.Policy{enforcingPolicy("web")},
-		stampHistory: stampHistory{revisionStamps: []string{"0", "1"}}, historyRead: true,
+		revisionStamps: []string{"0", "1"}, historyRead: true,
 	}
 	edit(&w)
 	return w

@@ -59,7 +59,7 @@ var selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"
 // deploymentWithStamp is a Deployment shop/web, with a stamp if one is given.
 func deploymentWithStamp(stamp *string) *appsv1.Deployment {
 	return &appsv1.Deployment{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "apps/v1", Kind: "Deployment"},
+		APIVersion: "apps/v1", Kind: "Deployment",
 		ObjectMeta: workloadMeta(),
 		Spec:       appsv1.DeploymentSpec{Selector: selector, Template: templateWith(stamp)},
 	}
@@ -70,7 +70,7 @@ func workloadMeta() metav1.ObjectMeta {
 }
 
 func templateWith(stamp *string) corev1.PodTemplateSpec {
-	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "web"}}}
+	template := corev1.PodTemplateSpec{Labels: map[string]string{"app": "web"}}
 	if stamp != nil {
 		template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: *stamp}
 	}
@@ -79,7 +79,7 @@ func templateWith(stamp *string) corev1.PodTemplateSpec {
 
 func statefulSetWith(stamp *string) *appsv1.StatefulSet {
 	return &appsv1.StatefulSet{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "apps/v1", Kind: "StatefulSet"},
+		APIVersion: "apps/v1", Kind: "StatefulSet",
 		ObjectMeta: workloadMeta(),
 		Spec:       appsv1.StatefulSetSpec{Selector: selector, Template: templateWith(stamp)},
 	}
@@ -87,7 +87,7 @@ func statefulSetWith(stamp *string) *appsv1.StatefulSet {
 
 func daemonSetWith(stamp *string) *appsv1.DaemonSet {
 	return &appsv1.DaemonSet{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "apps/v1", Kind: "DaemonSet"},
+		APIVersion: "apps/v1", Kind: "DaemonSet",
 		ObjectMeta: workloadMeta(),
 		Spec:       appsv1.DaemonSetSpec{Selector: selector, Template: templateWith(stamp)},
 	}
@@ -112,12 +112,11 @@ func encode(t testing.TB, object any) runtime.RawExtension {
 // update is an admission request in which alice updates a workload.
 func update(t testing.TB, old, updated client.Object) admission.Request {
 	t.Helper()
-	return admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+	return admission.Request{
 		UID: "r", Operation: admissionv1.Update, Namespace: "shop", Name: "web",
 		Kind:     metav1.GroupVersionKind{Group: "apps", Version: "v1", Kind: old.GetObjectKind().GroupVersionKind().Kind},
 		UserInfo: authenticationv1.UserInfo{Username: "alice", Groups: []string{"system:authenticated"}},
-		Object:   encode(t, updated), OldObject: encode(t, old),
-	}}
+		Object:   encode(t, updated), OldObject: encode(t, old)}
 }
 
 func restart(t testing.TB) admission.Request {

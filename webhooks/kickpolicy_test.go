@@ -15,7 +15,7 @@ import (
 )
 
 func policyOf(selector metav1.LabelSelector) *v1alpha1.KickPolicy {
-	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "p"}}
+	p := &v1alpha1.KickPolicy{Name: "p"}
 	p.Spec.Discovery.WorkloadSelector = selector
 	return p
 }
@@ -240,9 +240,9 @@ func TestAnUpdateIsDeniedOnlyForNewErrors(t *testing.T) {
 }
 
 func TestTheEmptySelectorGetsOneWarningForKubeSystem(t *testing.T) {
-	g := newGuard(t, interceptor.Funcs{}, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}})
+	g := newGuard(t, interceptor.Funcs{}, &corev1.Namespace{Name: "shop"})
 	validator := &policyValidator[*v1alpha1.ClusterKickPolicy]{resolver: g.resolver, clock: g.clock}
-	some := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}}
+	some := &v1alpha1.ClusterKickPolicy{Name: "all"}
 	some.Spec.Discovery = &managingPolicy().Spec.Discovery
 	all := some.DeepCopy()
 	all.Spec.Discovery.WorkloadSelector = metav1.LabelSelector{}

@@ -52,8 +52,8 @@ func denyAll(authorizationv1.SubjectAccessReviewSpec) bool { return false }
 
 func manualRequest(edit func(*v1alpha1.KickRequest)) *v1alpha1.KickRequest {
 	r := &v1alpha1.KickRequest{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequest"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web"},
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequest",
+		Namespace: "shop", Name: "deployment-web",
 		Spec: v1alpha1.KickRequestSpec{
 			TargetRef: target, Manual: &v1alpha1.ManualRestart{RequestedAt: micro(noon), RequestedBy: "alice", Reason: "rotated"},
 		},
@@ -67,12 +67,11 @@ func manualRequest(edit func(*v1alpha1.KickRequest)) *v1alpha1.KickRequest {
 // kickRequestWrite is the write of a request by alice; old is nil for a creation.
 func kickRequestWrite(t testing.TB, old, updated *v1alpha1.KickRequest) admission.Request {
 	t.Helper()
-	r := admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+	r := admission.Request{
 		Operation: admissionv1.Create, Namespace: "shop", Name: "deployment-web",
 		Kind:     metav1.GroupVersionKind{Group: "kick.dev", Version: "v1alpha1", Kind: "KickRequest"},
 		UserInfo: authenticationv1.UserInfo{Username: "alice"},
-		Object:   encode(t, updated),
-	}}
+		Object:   encode(t, updated)}
 	if old != nil {
 		r.Operation = admissionv1.Update
 		r.OldObject = encode(t, old)

@@ -90,7 +90,7 @@ func TestARequestIsNamedAfterItsTarget(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			expectErrors(t, validateName(&v1alpha1.KickRequest{
-				ObjectMeta: metav1.ObjectMeta{Name: tc.name}, Spec: v1alpha1.KickRequestSpec{TargetRef: tc.ref},
+				Name: tc.name, Spec: v1alpha1.KickRequestSpec{TargetRef: tc.ref},
 			}), tc.want)
 		})
 	}

@@ -68,7 +68,7 @@ func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) 
 		return metav1.ManagedFieldsEntry{Manager: name, Operation: "Update", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{` + fields + `}}`)}
 	}
 	key := make([]byte, fingerprint.KeySize)
-	r := newRedirector(t, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}})
+	r := newRedirector(t, &corev1.Secret{Namespace: "kick-system", Name: ledger.KeySecret, Data: map[string][]byte{"key": key}})
 	old := deploymentWithStamp(new("KICK's"))
 	updated := deploymentWithStamp(new("now"))
 	want := deploymentWithStamp(new("KICK's"))
@@ -117,8 +117,8 @@ func TestARepeatedValueIsNotPromisedARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := newRedirector(t, &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{restartannotation.RedirectKey: accepted}},
-		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{UID: "u-1"}},
+		Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{restartannotation.RedirectKey: accepted},
+		Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{UID: "u-1"}},
 	})
 	want := []string{"this value of " + v1alpha1.RestartedAtAnnotation + " has already requested a restart, so KICK does not restart the workload again"}
 	if diff := cmp.Diff(want, r.Handle(t.Context(), restart(t)).Warnings); diff != "" {
@@ -131,7 +131,7 @@ func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
 	const fields = `{"f:spec":{"f:template":{"f:metadata":{"f:annotations":{"f:kubectl.kubernetes.io/restartedAt":{}}}}}}`
 	key := make([]byte, fingerprint.KeySize)
 	r := newRedirector(t, replicaSet("web-1", "u-1", "git"),
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}})
+		&corev1.Secret{Namespace: "kick-system", Name: ledger.KeySecret, Data: map[string][]byte{"key": key}})
 	record, err := restartannotation.Overwritten{}.With("git").Sign(key, "shop/Deployment/web", own)
 	if err != nil {
 		t.Fatal(err)

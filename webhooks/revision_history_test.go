@@ -27,8 +27,8 @@ func TestAnOldStampIsAllowedButCannotBeReusedToRestart(t *testing.T) {
 		return w
 	}
 	g := newGuard(t, interceptor.Funcs{}, managingPolicy(), stampedDeployment("canary", sibling, ""), stampedDeployment("applied", foreign, foreign),
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}},
-		&v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-other"}, Status: v1alpha1.KickRequestStatus{
+		&corev1.Secret{Namespace: "kick-system", Name: ledger.KeySecret, Data: map[string][]byte{"key": key}},
+		&v1alpha1.KickRequest{Namespace: "shop", Name: "deployment-other", Status: v1alpha1.KickRequestStatus{
 			History: []v1alpha1.RestartRecord{{StartedAt: metav1.NewMicroTime(time.Date(2026, 8, 6, 9, 0, 0, 5e8, time.UTC))}},
 		}})
 	for name, tc := range map[string]struct {

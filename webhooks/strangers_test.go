@@ -26,10 +26,9 @@ func TestOnlyTheUpdateOfAStoredWorkloadIsLookedAt(t *testing.T) {
 	for uid, stored := range claimedUIDs {
 		old := deploymentWithStamp(nil)
 		old.UID = uid
-		response := ofStoredWorkload(g.resolver.Workloads, deny)(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+		response := ofStoredWorkload(g.resolver.Workloads, deny)(t.Context(), admission.Request{
 			Operation: admissionv1.Update, Kind: metav1.GroupVersionKind{Kind: "Deployment"}, Namespace: "shop", Name: "web",
-			OldObject: encode(t, old),
-		}})
+			OldObject: encode(t, old)})
 		if response.Allowed == stored {
 			t.Errorf("with the UID %q: %+v", uid, response)
 		}
@@ -51,13 +50,12 @@ func TestAStrangerLearnsNeitherSourcesNorFailures(t *testing.T) {
 		if states, err := handler.readStates(t.Context(), "shop", target, ""); err != nil || (states != nil) != stored {
 			t.Errorf("with the UID %q, the sources are %s, %v", uid, states, err)
 		}
-		question := &v1alpha1.KickRequest{TypeMeta: metav1.TypeMeta{Kind: "KickRequest"}}
+		question := &v1alpha1.KickRequest{Kind: "KickRequest"}
 		question.Annotations = map[string]string{
 			registration.SourcesAnnotation: health.Question, registration.WitnessAnnotation: string(encode(t, target).Raw),
 		}
-		response := handler.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
-			Namespace: "shop", Object: encode(t, question),
-		}})
+		response := handler.Handle(t.Context(), admission.Request{
+			Namespace: "shop", Object: encode(t, question)})
 		if strings.Contains(response.Result.Message, "secret/db") != stored {
 			t.Errorf("with the UID %q, the answer is %s", uid, response.Result.Message)
 		}

@@ -51,7 +51,7 @@ func (i *pagedInformer) page(ctx context.Context, options metav1.ListOptions) (r
 		return nil, err
 	}
 	at := list.(metav1.ListInterface)
-	page := &internalversion.List{ListMeta: metav1.ListMeta{ResourceVersion: at.GetResourceVersion(), Continue: at.GetContinue()}}
+	page := &internalversion.List{ResourceVersion: at.GetResourceVersion(), Continue: at.GetContinue()}
 	return page, meta.EachListItemWithAlloc(list, func(object runtime.Object) error {
 		kept, err := i.transform(object)
 		if err == nil {

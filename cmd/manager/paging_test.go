@@ -28,7 +28,7 @@ func (s *nonStreamingServer) list(_ context.Context, options metav1.ListOptions)
 		return nil, apierrors.NewResourceExpired("the token is too old")
 	}
 	from, _ := strconv.Atoi(options.Continue)
-	list := &corev1.ConfigMapList{ListMeta: metav1.ListMeta{ResourceVersion: "7"}}
+	list := &corev1.ConfigMapList{ResourceVersion: "7"}
 	until := s.objects
 	limited := options.Limit > 0 && options.ResourceVersion != "0"
 	if end := from + int(options.Limit); limited && end < until {
@@ -36,7 +36,7 @@ func (s *nonStreamingServer) list(_ context.Context, options metav1.ListOptions)
 		until = end
 	}
 	for i := from; i < until; i++ {
-		list.Items = append(list.Items, corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: strconv.Itoa(i)}})
+		list.Items = append(list.Items, corev1.ConfigMap{Name: strconv.Itoa(i)})
 	}
 	s.untransformed += len(list.Items)
 	s.maxUntransformed = max(s.maxUntransformed, s.untransformed)

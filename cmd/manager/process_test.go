@@ -159,7 +159,7 @@ func apiServer(t *testing.T, response http.HandlerFunc) (*httptest.Server, *rest
 	server := httptest.NewTLSServer(response)
 	t.Cleanup(server.Close)
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	return server, &rest.Config{Host: server.URL, TLSClientConfig: rest.TLSClientConfig{CAData: authority}}
+	return server, &rest.Config{Host: server.URL, CAData: authority}
 }
 
 func freePort(t *testing.T) int {

@@ -9,7 +9,6 @@ import (
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // namespaceKind is the kind in the key of a namespace whose ledger may hold something that is no longer needed.
@@ -19,7 +18,7 @@ const namespaceKind v1alpha1.SourceKind = "Namespace"
 const cleanupDelay = time.Second
 
 func cleanupKey(namespace string) source.Key {
-	return source.Key{Namespace: namespace, Source: sourceref.Source{Kind: namespaceKind, Name: namespace}}
+	return source.Key{Namespace: namespace, Kind: namespaceKind, Name: namespace}
 }
 
 // EnqueueCleanup queues a namespace that has lost a workload. The workload's last template does not name all that it has kept in the
@@ -41,7 +40,7 @@ func (c *Controller) enqueueLeftovers() {
 	}
 	keys = c.Resolver.FilterWatched(keys)
 	for _, name := range c.Ledger.EmptyLedgers() {
-		keys = append(keys, source.Key{Namespace: c.Resolver.OwnNamespace, Source: sourceref.Source{Kind: ledgerKind, Name: name}})
+		keys = append(keys, source.Key{Namespace: c.Resolver.OwnNamespace, Kind: ledgerKind, Name: name})
 	}
 	c.EnqueueWith(queue.Background, 0, keys...)
 }

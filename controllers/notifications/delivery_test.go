@@ -289,7 +289,7 @@ func TestAChangedSecretIsTriedAtOnce(t *testing.T) {
 	if len(f.attempts()) != count {
 		t.Fatal("it did not wait")
 	}
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "hook"}}
+	secret := &corev1.Secret{Namespace: "shop", Name: "hook"}
 	if err := f.client.Get(t.Context(), client.ObjectKeyFromObject(secret), secret); err != nil {
 		t.Fatal(err)
 	}
@@ -306,7 +306,7 @@ func TestAChangedSecretIsTriedAtOnce(t *testing.T) {
 
 func TestASecretThatIsPermittedByNameNeedsNoLabel(t *testing.T) {
 	f := newFixture(t, succeededRequest("a", time.Minute))
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "hook"}}
+	secret := &corev1.Secret{Namespace: "shop", Name: "hook"}
 	if err := f.client.Get(t.Context(), client.ObjectKeyFromObject(secret), secret); err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/notify"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // address identifies the configuration of a notification. A new address resets the backoff.
@@ -27,7 +26,7 @@ type address struct {
 // has changed. It returns the zero endpoint if it skips the read or the Secret is unusable.
 func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 	name := types.NamespacedName{Namespace: d.notification.Namespace, Name: d.notification.Spec.SecretRef.Name}
-	key := source.Key{Namespace: name.Namespace, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name.Name}}
+	key := source.Key{Namespace: name.Namespace, Kind: v1alpha1.Secret, Name: name.Name}
 	metadata, err := d.Sources.Metadata(ctx, key)
 	if err != nil {
 		return notify.Endpoint{}, err

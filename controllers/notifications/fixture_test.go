@@ -64,15 +64,15 @@ func newFixture(t *testing.T, requests ...*v1alpha1.KickRequest) *fixture {
 	}
 	objects := []client.Object{
 		&v1alpha1.KickNotification{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "ops", Generation: 1, CreationTimestamp: metav1.NewTime(startTime)},
+			Namespace: "shop", Name: "ops", Generation: 1, CreationTimestamp: metav1.NewTime(startTime),
 			Spec: v1alpha1.KickNotificationSpec{
 				Events:    []v1alpha1.NotificationEvent{v1alpha1.NotifySucceeded, v1alpha1.NotifyFailed},
 				SecretRef: v1alpha1.NotificationSecret{Name: "hook"},
 			},
 		},
 		&corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "hook", UID: "s", Labels: map[string]string{v1alpha1.NotificationSecretLabel: "true"}},
-			Data:       map[string][]byte{"url": []byte(receiver.URL)},
+			Namespace: "shop", Name: "hook", UID: "s", Labels: map[string]string{v1alpha1.NotificationSecretLabel: "true"},
+			Data: map[string][]byte{"url": []byte(receiver.URL)},
 		},
 	}
 	for _, request := range requests {
@@ -185,9 +185,9 @@ func (f *fixture) ready() metav1.Condition {
 func succeededRequest(name string, after time.Duration) *v1alpha1.KickRequest {
 	at := metav1.NewMicroTime(startTime.Add(after))
 	return &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-" + name, UID: types.UID(name)},
-		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}},
-		Status:     v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseSucceeded, CompletedAt: &at},
+		Namespace: "shop", Name: "deployment-" + name, UID: types.UID(name),
+		Spec:   v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}},
+		Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseSucceeded, CompletedAt: &at},
 	}
 }
 

@@ -31,7 +31,7 @@ func (f *fixture) addNotification(format v1alpha1.NotificationFormat) (reconcile
 	edit(f, secret, "hook", func(*corev1.Secret) {})
 	secret.ObjectMeta = metav1.ObjectMeta{Namespace: "shop", Name: "other", UID: "other", Labels: secret.Labels}
 	secret.Data[v1alpha1.NotificationHeadersKey] = []byte("Team: other")
-	other := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "other"}, Spec: f.stored().Spec}
+	other := &v1alpha1.KickNotification{Namespace: "shop", Name: "other", Spec: f.stored().Spec}
 	other.Spec.Format = format
 	other.Spec.SecretRef.Name = secret.Name
 	for _, object := range []client.Object{secret, other} {

@@ -71,7 +71,7 @@ func TestRetryAfterIsRespected(t *testing.T) {
 		"for the next message": func(*fixture) {},
 		"for another notification": func(f *fixture) {
 			other := &v1alpha1.KickNotification{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "audit", CreationTimestamp: metav1.NewTime(startTime)},
+				Namespace: "shop", Name: "audit", CreationTimestamp: metav1.NewTime(startTime),
 				Spec: v1alpha1.KickNotificationSpec{
 					Events: []v1alpha1.NotificationEvent{v1alpha1.NotifySucceeded}, SecretRef: v1alpha1.NotificationSecret{Name: "hook"},
 				},

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/go-logr/logr"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -62,7 +61,7 @@ func (d *delivery) writeRecord(ctx context.Context, request *v1alpha1.KickReques
 	if err != nil {
 		return err
 	}
-	target := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Name: request.Name}}
+	target := &v1alpha1.KickRequest{Namespace: request.Namespace, Name: request.Name}
 	err = d.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManager))
 	if err != nil && !queue.IsWriteConflict(err) { // A deleted request needs no record.
 		return fmt.Errorf("record the deliveries on request %s: %w", client.ObjectKeyFromObject(request), err)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/go-logr/logr/funcr"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
@@ -14,11 +13,11 @@ func TestAMissingSecretIsNoErrorInATerminatingNamespace(t *testing.T) {
 	for phase, wantError := range map[corev1.NamespacePhase]bool{corev1.NamespaceActive: true, corev1.NamespaceTerminating: false} {
 		f := newFixture(t)
 		f.reconciler.ClusterWide = true
-		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Status: corev1.NamespaceStatus{Phase: phase}}
+		namespace := &corev1.Namespace{Name: "shop", Status: corev1.NamespaceStatus{Phase: phase}}
 		if err := f.client.Create(t.Context(), namespace); err != nil {
 			t.Fatal(err)
 		}
-		if err := f.client.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "hook"}}); err != nil {
+		if err := f.client.Delete(t.Context(), &corev1.Secret{Namespace: "shop", Name: "hook"}); err != nil {
 			t.Fatal(err)
 		}
 		var log strings.Builder

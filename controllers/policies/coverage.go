@@ -34,8 +34,8 @@ func computeCoverage(ctx context.Context, resolver *facts.Resolver, current v1al
 		const message = "a selector or spec.discovery.reloader is invalid; the Ready condition has the error"
 		return coverage{match: policy.SelectorResult{Reason: v1alpha1.ReasonSelectorInvalid, Message: message}}, nil
 	}
-	c := coverageCounter{resolver: resolver, consumed: map[source.Key]labels.Set{}, included: sets.Set[source.Key]{}}
-	c.shared = map[string]int{}
+	c := coverageCounter{resolver: resolver, consumed: map[source.Key]labels.Set{}, included: sets.Set[source.Key]{},
+		shared: map[string]int{}}
 	namespaces, err := resolver.NamespacesOf(ctx, current)
 	if len(namespaces) == 0 {
 		return coverage{match: policy.NoNamespaceSelected}, err

@@ -5,7 +5,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -31,15 +30,15 @@ func newScheme(t *testing.T) *runtime.Scheme {
 // requestAt returns a request with a resourceVersion.
 func requestAt(version string) *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: version},
-		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web"}},
+		Namespace: "shop", Name: "deployment-web", ResourceVersion: version,
+		Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web"}},
 	}
 }
 
 func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 	scheme := newScheme(t)
 	showing := func(version string) *Controller {
-		return &Controller{Config: Config{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(requestAt(version)).Build()}}
+		return &Controller{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(requestAt(version)).Build()}
 	}
 	for name, tc := range map[string]struct {
 		shown string
@@ -77,17 +76,17 @@ func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
 		"there is none any more": {"", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			request := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web"}}
+			request := &v1alpha1.KickRequest{Namespace: "shop", Name: "deployment-web"}
 			request.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web", UID: "mine"}
 			objects := []client.Object{request}
 			if tc.live != "" {
-				objects = append(objects, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: tc.live}})
+				objects = append(objects, &appsv1.Deployment{Namespace: "shop", Name: "web", UID: tc.live})
 			}
 			server := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build()
 			if err := server.Get(t.Context(), client.ObjectKeyFromObject(request), request); err != nil {
 				t.Fatal(err)
 			}
-			err := (&Controller{Config: Config{Client: server}, workloads: &workload.Client{Live: server}}).discard(t.Context(), request)
+			err := (&Controller{Client: server, workloads: &workload.Client{Live: server}}).discard(t.Context(), request)
 			unexpected := !tc.kept && err != nil
 			if queue.IsWriteConflict(err) != tc.kept || unexpected {
 				t.Errorf("discarded with: %v", err)
@@ -118,7 +117,7 @@ func TestAFailedWriteKeepsTheLastWriteWhileItsRequestExists(t *testing.T) {
 				server.WithObjects(live)
 			}
 			live := server.Build()
-			c := &Controller{Config: Config{Client: live}, workloads: &workload.Client{Live: live}}
+			c := &Controller{Client: live, workloads: &workload.Client{Live: live}}
 			written := requestAt("7")
 			written.UID = "mine"
 			c.state.update(workload.TargetOf(written), func(state *workloadState) { state.writes.remember(written) })

@@ -60,7 +60,7 @@ func push(ctx context.Context, tag name.Tag, architectures []string, images []v1
 	index := mutate.IndexMediaType(empty.Index, types.DockerManifestList)
 	for i, image := range images {
 		runsOn := &v1.Platform{OS: "linux", Architecture: architectures[i]}
-		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: runsOn}})
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Platform: runsOn})
 	}
 	return remote.WriteIndex(tag, index, remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain))
 }

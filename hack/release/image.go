@@ -71,7 +71,7 @@ func (r *release) assembleImages(ctx context.Context) error {
 			return fmt.Errorf("write %s: %w", r.imageArchive(b), err)
 		}
 		runsOn := &v1.Platform{OS: b.os, Architecture: b.arch}
-		images = append(images, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: runsOn}})
+		images = append(images, mutate.IndexAddendum{Add: image, Platform: runsOn})
 	}
 	if len(images) == 0 {
 		return nil
@@ -118,7 +118,7 @@ func (r *release) writeIndex(index v1.ImageIndex) error {
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
 	names := map[string]string{"org.opencontainers.image.ref.name": r.version, "io.containerd.image.name": r.image.String()}
-	named := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index, Descriptor: v1.Descriptor{Annotations: names}})
+	named := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index, Annotations: names})
 	if _, err := layout.Write(folder, named); err != nil {
 		return fmt.Errorf("write %s: %w", r.indexArchive(), err)
 	}

@@ -107,7 +107,7 @@ func main() { syscall.Write(syscall.Stdout, []byte(version)) }
 )
 
 // here is the manager for the architecture of this machine.
-var here = binary{command: "manager", platform: platform{os: "linux", arch: runtime.GOARCH}}
+var here = binary{command: "manager", os: "linux", arch: runtime.GOARCH}
 
 // sample builds a small release. It fakes the output of Helm and cyclonedx-gomod.
 func sample(t *testing.T, platforms string) *release {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -66,7 +65,7 @@ func newTestNotification(p *plugin) *cobra.Command {
 func testNotification(ctx context.Context, s *session.Session, name string, timeout time.Duration) (*v1alpha1.NotificationTest, error) {
 	id := rand.Text()
 	key := types.NamespacedName{Namespace: s.Namespace, Name: name}
-	notification := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	notification := &v1alpha1.KickNotification{Namespace: key.Namespace, Name: key.Name}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NotificationTestAnnotation, id)
 	if err := s.Client.Patch(ctx, notification, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return nil, err

@@ -24,7 +24,7 @@ func blockedRestartObjects() []client.Object {
 		return metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID(name), CreationTimestamp: metav1.Unix(100, 0)}
 	}
 	pods := corev1.PodSpec{Containers: []corev1.Container{{Name: "app", EnvFrom: []corev1.EnvFromSource{
-		{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}}},
+		{SecretRef: &corev1.SecretEnvSource{Name: "db"}},
 	}}}}
 	web := &appsv1.Deployment{ObjectMeta: in("web")}
 	web.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
@@ -36,7 +36,7 @@ func blockedRestartObjects() []client.Object {
 	}}
 	return []client.Object{
 		plugintest.ManagerDeployment(), web, db, &v1alpha1.KickPolicy{ObjectMeta: in("all")}, &v1alpha1.KickNotification{ObjectMeta: in("chat")},
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}},
+		&corev1.Namespace{Name: "shop"},
 	}
 }
 

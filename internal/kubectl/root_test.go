@@ -13,7 +13,7 @@ import (
 func TestAMissingPermissionNamesKICKsRolesOnlyForKICKsKinds(t *testing.T) {
 	for resource, want := range map[schema.GroupResource]string{
 		{Group: "kick.dev", Resource: "kickrequests"}: "kick-view",
-		{Resource: "pods"}:                            "lists the permissions",
+		{Resource: "pods"}: "lists the permissions",
 	} {
 		cause := fmt.Sprintf(`User "ed" cannot list resource %q in API group %q`, resource.Resource, resource.Group)
 		if message := errorWithHint(apierrors.NewForbidden(resource, "", errors.New(cause))); !strings.Contains(message, want) {

@@ -61,7 +61,7 @@ type server struct {
 func newServer(t *testing.T) server {
 	t.Helper()
 	clock := testingclock.NewFakePassiveClock(time.Now())
-	return server{clock: clock, WebhookServing: WebhookServing{Port: freePort(t), CertDir: t.TempDir(), Clock: clock}}
+	return server{clock: clock, Port: freePort(t), CertDir: t.TempDir(), Clock: clock}
 }
 
 // start runs the server until the test ends, and returns once it answers.

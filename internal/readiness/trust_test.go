@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
@@ -15,7 +14,7 @@ import (
 // registration returns a webhook configuration that calls a Service in KICK's namespace.
 func registration(bundle string) *admissionv1.ValidatingWebhookConfiguration {
 	return &admissionv1.ValidatingWebhookConfiguration{
-		ObjectMeta: metav1.ObjectMeta{Name: "kick"},
+		Name: "kick",
 		Webhooks: []admissionv1.ValidatingWebhook{{
 			Name: "kickpolicy.kick.dev",
 			ClientConfig: admissionv1.WebhookClientConfig{

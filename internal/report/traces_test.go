@@ -45,8 +45,8 @@ func newTraceFixture(t *testing.T) *traceFixture {
 	return &traceFixture{
 		t: t, exporter: exporter, traces: NewTraces(sdktrace.NewTracerProvider(sdktrace.WithSyncer(exporter))),
 		request: &v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", UID: "u1"},
-			Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
+			Namespace: "shop", Name: "deployment-web", UID: "u1",
+			Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
 		},
 	}
 }

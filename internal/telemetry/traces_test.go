@@ -60,8 +60,8 @@ func endRestarts(traces *report.Traces, count int) {
 	at := metav1.NewMicroTime(time.Now())
 	for range count {
 		ended := &v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", UID: types.UID("u")},
-			Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
+			Namespace: "shop", Name: "deployment-web", UID: types.UID("u"),
+			Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
 			Status: v1alpha1.KickRequestStatus{
 				Phase: v1alpha1.PhaseSucceeded, CompletedAt: &at, CurrentRollout: &v1alpha1.Rollout{Stamp: "s", StartedAt: at},
 				Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonSucceeded}},

@@ -221,7 +221,7 @@ func rolloutRestartReview(old *appsv1.Deployment) ([]byte, error) {
 	updated := old.DeepCopy()
 	metav1.SetMetaDataAnnotation(&updated.Spec.Template.ObjectMeta, v1alpha1.RestartedAtAnnotation, time.Now().Format(time.RFC3339))
 	body, err := json.Marshal(admissionv1.AdmissionReview{
-		TypeMeta: metav1.TypeMeta{APIVersion: admissionv1.SchemeGroupVersion.String(), Kind: "AdmissionReview"},
+		APIVersion: admissionv1.SchemeGroupVersion.String(), Kind: "AdmissionReview",
 		Request: &admissionv1.AdmissionRequest{
 			UID:       uuid.NewUUID(),
 			Kind:      metav1.GroupVersionKind{Group: appsv1.GroupName, Version: "v1", Kind: "Deployment"},

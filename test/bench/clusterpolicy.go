@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -32,8 +31,8 @@ func onePolicy(ctx context.Context, b *bench) error {
 		return err
 	}
 	one := &v1alpha1.ClusterKickPolicy{
-		ObjectMeta: metav1.ObjectMeta{Name: policyName},
-		Spec:       v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}, Restart: policy("").Spec.Restart},
+		Name: policyName,
+		Spec: v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}, Restart: policy("").Spec.Restart},
 	}
 	var many []client.Object
 	for _, namespace := range b.shape.namespaces() {

@@ -139,7 +139,7 @@ func (b *bench) createFleet(ctx context.Context) (f fleet, err error) {
 
 // makeStale changes each Secret. The Deployments wait in a freeze, and the StatefulSets for the deletion of their Pods.
 func (b *bench) makeStale(ctx context.Context, f fleet) error {
-	freeze := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: fleetLabel}}
+	freeze := &v1alpha1.ClusterKickPolicy{Name: fleetLabel}
 	freeze.Spec.Discovery = &v1alpha1.Discovery{Kinds: []v1alpha1.WorkloadKind{v1alpha1.Deployment}}
 	freeze.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, From: "2020-01-01"}}
 	if err := errors.Join(b.k8s.create(ctx, []client.Object{freeze}), sleep(ctx, 2*time.Second)); err != nil {

@@ -71,7 +71,7 @@ func (b *bench) checkpointWhen(ctx context.Context, reached func() bool) (checkp
 	usage, err := b.kick.usage()
 	plane, failure := b.controlPlane(nil)
 	succeeded := b.watcher.in(keys, v1alpha1.PhaseSucceeded)
-	taken := checkpoint{resourceUse: resourceUse{cpu: usage.CPU}, at: time.Now(), plane: plane, succeeded: succeeded}
+	taken := checkpoint{cpu: usage.CPU, at: time.Now(), plane: plane, succeeded: succeeded}
 	return taken, errors.Join(err, failure)
 }
 

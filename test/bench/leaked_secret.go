@@ -29,13 +29,13 @@ func leak(ctx context.Context, b *bench) error {
 		for i := range consumersOfACopy {
 			key := client.ObjectKey{Namespace: namespaceOf(n), Name: fmt.Sprintf("%s-%d", leakedName, i)}
 			consumer := deployment(key, corev1.EnvFromSource{
-				SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: leakedName}},
+				SecretRef: &corev1.SecretEnvSource{Name: leakedName},
 			})
 			consumer.Labels = map[string]string{leakedName: "true"}
 			consumers = append(consumers, consumer)
 		}
 	}
-	freeze := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: leakedName}}
+	freeze := &v1alpha1.ClusterKickPolicy{Name: leakedName}
 	freeze.Spec.Discovery = &v1alpha1.Discovery{WorkloadSelector: metav1.LabelSelector{MatchLabels: consumers[0].GetLabels()}}
 	freeze.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, From: "2020-01-01"}}
 	keys := keysOf(consumers)

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -106,7 +105,7 @@ func (b *bench) loadOriginals(ctx context.Context, parent string, defaults bool)
 	originals := b.shape.originals()
 	var namespaces []client.Object
 	for _, name := range originals.namespaces() {
-		namespaces = append(namespaces, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
+		namespaces = append(namespaces, &corev1.Namespace{Name: name})
 	}
 	if err := b.k8s.create(ctx, namespaces, originals.policies(defaults)); err != nil {
 		return err

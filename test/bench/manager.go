@@ -6,7 +6,6 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/test/testbed"
@@ -25,7 +24,7 @@ func (m *manager) stop(ctx context.Context) error { return m.scale(ctx, 0) }
 func (m *manager) start(ctx context.Context) error { return m.scale(ctx, 1) }
 
 func (m *manager) scale(ctx context.Context, replicas int) error {
-	kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
+	kick := &appsv1.Deployment{Namespace: kickNamespace, Name: "kick"}
 	if err := m.k8s.patch(ctx, kick, `{"spec":{"replicas":%d}}`, replicas); err != nil {
 		return err
 	}
@@ -43,7 +42,7 @@ func (m *manager) awaitProcesses(ctx context.Context, replicas int) error {
 func (m *manager) ready(ctx context.Context) error { return m.replicasReady(ctx, 1) }
 
 func (m *manager) replicasReady(ctx context.Context, replicas int32) error {
-	kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
+	kick := &appsv1.Deployment{Namespace: kickNamespace, Name: "kick"}
 	return poll(ctx, 50*time.Millisecond, "KICK to be ready", func() (bool, error) {
 		err := m.k8s.Get(ctx, client.ObjectKeyFromObject(kick), kick)
 		return kick.Status.ReadyReplicas == replicas, err

@@ -152,6 +152,6 @@ func (r *reference) restart(next job) error {
 
 // restart changes the Pod template of a workload, as the reference client does.
 func (c *cluster) restart(ctx context.Context, key client.ObjectKey, value string) error {
-	consumer := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	consumer := &appsv1.Deployment{Namespace: key.Namespace, Name: key.Name}
 	return c.patch(ctx, consumer, `{"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`, referenceAnnotation, value)
 }

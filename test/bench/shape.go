@@ -7,7 +7,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -158,20 +157,20 @@ func sharedConsumer(index int) client.ObjectKey {
 }
 
 func fromConfigMap(name string) corev1.EnvFromSource {
-	return corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}}
+	return corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{Name: name}}
 }
 
 func secret(namespace, name string, size int) *corev1.Secret {
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
-		Data:       map[string][]byte{"value": bytes.Repeat([]byte{'x'}, size)},
+		Namespace: namespace, Name: name,
+		Data: map[string][]byte{"value": bytes.Repeat([]byte{'x'}, size)},
 	}
 }
 
 func configMap(namespace, name string, size int) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
-		Data:       map[string]string{"value": string(bytes.Repeat([]byte{'x'}, size))},
+		Namespace: namespace, Name: name,
+		Data: map[string]string{"value": string(bytes.Repeat([]byte{'x'}, size))},
 	}
 }
 
@@ -185,7 +184,7 @@ const policyName = "everything"
 // policy manages every workload of a namespace and acts at once.
 func policy(namespace string) *v1alpha1.KickPolicy {
 	return &v1alpha1.KickPolicy{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: policyName},
+		Namespace: namespace, Name: policyName,
 		Spec: v1alpha1.KickPolicySpec{
 			Restart: v1alpha1.Restart{
 				QuietPeriod: &v1alpha1.Duration{}, MinInterval: &v1alpha1.Duration{}, CanarySoak: &v1alpha1.Duration{},

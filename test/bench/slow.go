@@ -8,7 +8,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -54,7 +53,7 @@ func (b *bench) createSlowWorkloads(ctx context.Context) (workloads []client.Obj
 	for _, w := range workloads {
 		sources = append(sources, secret(slowNamespace, w.GetName(), 1), configMap(slowNamespace, w.GetName(), 1))
 	}
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: slowNamespace}}
+	namespace := &corev1.Namespace{Name: slowNamespace}
 	// Timestamps have whole seconds, and the Pods have to be newer than their sources beyond doubt.
 	if err := errors.Join(b.k8s.create(ctx, []client.Object{namespace}, sources), sleep(ctx, 2*time.Second)); err != nil {
 		return nil, err

@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -64,7 +63,7 @@ func (b *bench) createTenantWithFullQuota(ctx context.Context) ([]client.ObjectK
 		consumers = append(consumers, deployment(key, fromConfigMap(sharedName)))
 	}
 	keys := keysOf(consumers)
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: stuckNamespace}}
+	namespace := &corev1.Namespace{Name: stuckNamespace}
 	err := b.k8s.create(ctx, []client.Object{namespace}, []client.Object{configMap(stuckNamespace, sharedName, 1)}, consumers)
 	if err != nil {
 		return nil, err
@@ -76,8 +75,8 @@ func (b *bench) createTenantWithFullQuota(ctx context.Context) ([]client.ObjectK
 	// With a canary, the tenant would start one restart at a time, and never fill the limit.
 	dayLong.Spec.Restart = v1alpha1.Restart{Canary: new(int32(0)), RolloutDeadline: &v1alpha1.Duration{Duration: 24 * time.Hour}}
 	quota := &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Namespace: stuckNamespace, Name: "pods"},
-		Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("1")}},
+		Namespace: stuckNamespace, Name: "pods",
+		Spec: corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("1")}},
 	}
 	if err := b.k8s.create(ctx, []client.Object{quota, dayLong}); err != nil {
 		return nil, err

@@ -39,7 +39,7 @@ func (w *wideCluster) prepare(ctx context.Context) (*corev1.Pod, error) {
 		return nil, err
 	}
 	return pod, w.k8s.Create(ctx, &v1alpha1.ClusterKickPolicy{
-		ObjectMeta: metav1.ObjectMeta{Name: policyName},
+		Name: policyName,
 		Spec: v1alpha1.ClusterKickPolicySpec{
 			NamespaceSelector: metav1.LabelSelector{MatchLabels: wideLabels()}, Discovery: &v1alpha1.Discovery{},
 		},
@@ -47,7 +47,7 @@ func (w *wideCluster) prepare(ctx context.Context) (*corev1.Pod, error) {
 }
 
 func firstNamespace() *corev1.Namespace {
-	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespaceOf(0)}}
+	return &corev1.Namespace{Name: namespaceOf(0)}
 }
 
 // load completes the first workload, lets the policy select it, and copies it.

@@ -18,8 +18,8 @@ import (
 func (w *wideCluster) createOriginal(ctx context.Context) (*corev1.Pod, error) {
 	key := wideKey(0)
 	node := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: wideNode(0), Labels: wideLabels()},
-		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+		Name: wideNode(0), Labels: wideLabels(),
+		Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
 	}
 	app := deployment(key)
 	template := &app.Spec.Template

@@ -16,7 +16,7 @@ const readyBeforeFailure = 3 * time.Second
 
 // runPod does the work of the scheduler and the kubelet for the first Pod.
 func (w *wideCluster) runPod(ctx context.Context, pod *corev1.Pod) error {
-	binding := &corev1.Binding{ObjectMeta: metav1.ObjectMeta{Name: pod.Name}, Target: corev1.ObjectReference{Name: wideNode(0)}}
+	binding := &corev1.Binding{Name: pod.Name, Target: corev1.ObjectReference{Name: wideNode(0)}}
 	if err := w.k8s.SubResource("binding").Create(ctx, pod, binding); err != nil {
 		return fmt.Errorf("schedule the first Pod: %w", err)
 	}

@@ -66,7 +66,7 @@ func (c consumer) template(configMaps ...string) corev1.PodTemplateSpec {
 	}
 	for _, name := range configMaps {
 		container.EnvFrom = append(container.EnvFrom, corev1.EnvFromSource{
-			ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}},
+			ConfigMapRef: &corev1.ConfigMapEnvSource{Name: name},
 		})
 	}
 	return pod

@@ -155,17 +155,14 @@ func deleted(ctx context.Context, namespace string) error {
 func denyRequestPolicy(namespace, name string) []client.Object {
 	fail := admissionv1.Fail
 	policy := &admissionv1.ValidatingAdmissionPolicy{
-		ObjectMeta: metav1.ObjectMeta{Name: namespace},
+		Name: namespace,
 		Spec: admissionv1.ValidatingAdmissionPolicySpec{
 			FailurePolicy: &fail,
 			MatchConstraints: &admissionv1.MatchResources{
 				NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: namespace}},
-				ResourceRules: []admissionv1.NamedRuleWithOperations{{RuleWithOperations: admissionv1.RuleWithOperations{
+				ResourceRules: []admissionv1.NamedRuleWithOperations{{
 					Operations: []admissionv1.OperationType{admissionv1.Create},
-					Rule: admissionv1.Rule{
-						APIGroups: []string{v1alpha1.GroupVersion.Group}, APIVersions: []string{"*"}, Resources: []string{"kickrequests"},
-					},
-				}}},
+					APIGroups:  []string{v1alpha1.GroupVersion.Group}, APIVersions: []string{"*"}, Resources: []string{"kickrequests"}}},
 			},
 			Validations: []admissionv1.Validation{{
 				Expression: fmt.Sprintf("object.metadata.name != %q", request.Name(v1alpha1.Deployment, name)), Message: "not this one",
@@ -173,7 +170,7 @@ func denyRequestPolicy(namespace, name string) []client.Object {
 		},
 	}
 	binding := &admissionv1.ValidatingAdmissionPolicyBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: namespace},
+		Name: namespace,
 		Spec: admissionv1.ValidatingAdmissionPolicyBindingSpec{
 			PolicyName: namespace, ValidationActions: []admissionv1.ValidationAction{admissionv1.Deny},
 		},
@@ -184,7 +181,7 @@ func denyRequestPolicy(namespace, name string) []client.Object {
 // refused reports whether the request of a workload cannot be created yet.
 func refused(ctx context.Context, namespace, name string) error {
 	try := &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: request.Name(v1alpha1.Deployment, name)},
+		Namespace: namespace, Name: request.Name(v1alpha1.Deployment, name),
 		Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{
 			APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: name, UID: "u",
 		}},

@@ -12,7 +12,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -28,7 +27,7 @@ var namespaces atomic.Int64
 // newNamespace makes a namespace for one test.
 func newNamespace(t *testing.T) string {
 	t.Helper()
-	created := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("f-%d", namespaces.Add(1))}}
+	created := &corev1.Namespace{Name: fmt.Sprintf("f-%d", namespaces.Add(1))}
 	if err := create(t.Context(), created); err != nil {
 		t.Error(err) // The use of the namespace ends the test, in whatever goroutine this is.
 	}

@@ -131,10 +131,10 @@ func install(ctx context.Context) error {
 	account := &corev1.ServiceAccount{ObjectMeta: meta}
 	subjects := []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: ownNamespace, Name: "kick"}}
 	for _, object := range []client.Object{
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ownNamespace}},
+		&corev1.Namespace{Name: ownNamespace},
 		account,
 		&rbacv1.ClusterRoleBinding{
-			ObjectMeta: metav1.ObjectMeta{Name: "kick"}, Subjects: subjects,
+			Name: "kick", Subjects: subjects,
 			RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: roleName},
 		},
 		&rbacv1.RoleBinding{

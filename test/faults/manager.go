@@ -65,7 +65,7 @@ func NewManager(options ManagerOptions) (*Manager, error) {
 	if err := writePair(m.dir); err != nil {
 		return nil, err
 	}
-	access := &rest.Config{Host: proxy.URL, BearerToken: options.Token, TLSClientConfig: rest.TLSClientConfig{CAData: proxy.Certificate}}
+	access := &rest.Config{Host: proxy.URL, BearerToken: options.Token, CAData: proxy.Certificate}
 	config := filepath.Join(m.dir, "kubeconfig")
 	if err := kubeconfig.Write(config, ownNamespace, access); err != nil {
 		return nil, err

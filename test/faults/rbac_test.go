@@ -67,8 +67,8 @@ func TestAPermissionIsMissing(t *testing.T) {
 	installGitOps(t)
 	m := newReplica(t, "manager")
 	w := newPermissionFixture(t, m)
-	wide := permissionsIn(t, kickUser, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}})
-	own := permissionsIn(t, kickUser, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: ownNamespace, Name: roleName}})
+	wide := permissionsIn(t, kickUser, &rbacv1.ClusterRole{Name: roleName})
+	own := permissionsIn(t, kickUser, &rbacv1.Role{Namespace: ownNamespace, Name: roleName})
 	// The Role repeats some permissions for installations with a smaller ClusterRole. Removing those from the Role has no effect.
 	all := slices.Concat(wide, slices.DeleteFunc(own, func(r permission) bool { return slices.ContainsFunc(wide, r.within) }))
 	var unused []string
@@ -105,7 +105,7 @@ const namespacedAccount = "kick-narrow"
 // grantInNamespace gives the account the ClusterRole's permissions in one namespace.
 func grantInNamespace(t *testing.T, namespace string) *rbacv1.Role {
 	t.Helper()
-	wide := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}}
+	wide := &rbacv1.ClusterRole{Name: roleName}
 	must(t, k8s.Get(t.Context(), client.ObjectKeyFromObject(wide), wide))
 	meta := metav1.ObjectMeta{Namespace: namespace, Name: namespacedAccount}
 	role := &rbacv1.Role{ObjectMeta: meta, Rules: wide.Rules}
@@ -238,7 +238,7 @@ func TestPermissionsAreMissingFromTheStart(t *testing.T) {
 	m := newReplica(t, "manager")
 	f := newMixedFleet(t, newNamespace(t))
 	m.Stop()
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}}
+	role := &rbacv1.ClusterRole{Name: roleName}
 	whole := permissionsIn(t, kickUser, role)
 	rules := role.DeepCopy().Rules
 	t.Cleanup(func() { revokeListAndWatch(t, role, rules, whole) })

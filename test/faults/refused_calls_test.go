@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -61,7 +60,7 @@ func TestEveryRefusedCallIsReported(t *testing.T) {
 // The API server itself refuses a read and a write. The report has its words.
 func TestACallThatRBACRefusesIsReported(t *testing.T) {
 	startSingleManager(t)
-	for _, p := range permissionsIn(t, kickUser, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}}) {
+	for _, p := range permissionsIn(t, kickUser, &rbacv1.ClusterRole{Name: roleName}) {
 		if !slices.Contains([]string{"list pods", "create kickrequests"}, p.verb+" "+p.resource) {
 			continue
 		}

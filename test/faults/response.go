@@ -110,8 +110,8 @@ func reset(w http.ResponseWriter) {
 // refuse answers like the API server.
 func refuse(w http.ResponseWriter, code int, reason string) {
 	status := metav1.Status{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Status"},
-		Status:   metav1.StatusFailure, Code: int32(code), Reason: metav1.StatusReason(reason),
+		APIVersion: "v1", Kind: "Status",
+		Status: metav1.StatusFailure, Code: int32(code), Reason: metav1.StatusReason(reason),
 		Message: fmt.Sprintf("the fault harness answers %d", code),
 	}
 	if code == http.StatusTooManyRequests {

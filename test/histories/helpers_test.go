@@ -11,7 +11,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/testing/prose"
@@ -152,7 +151,7 @@ func newScene(t *testing.T, pods int32) (s *scenario, canary *simulator.Workload
 		return s.c.Create(kind, simulator.Qualified(name, in), simulator.WorkloadSpec{Replicas: replicas, ID: simulator.TemplateID{Layout: simulator.FiveSources}}, simulator.FastTiming)
 	}
 	for i, in := range []string{simulator.Namespace, "billing", "search"} {
-		s.c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in}})
+		s.c.Put(&corev1.Namespace{Name: in})
 		for _, source := range simulator.PodLayouts[simulator.FiveSources].Sources() {
 			s.c.Write(simulator.CopyIn(in, source), map[string]string{runner.PasswordKey: simulator.ContentMark + "-of-" + source.String()})
 			s.c.Advance(time.Minute)

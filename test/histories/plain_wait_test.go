@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/session"
@@ -23,7 +22,7 @@ import (
 // expectWait waits for up to ten minutes. failure is a part of the error or of the output, and empty for exit code 0.
 func (s *scenario) expectWait(form runner.WaitCommand, editor bool, failure string) {
 	s.Helper()
-	s.c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: simulator.Namespace}})
+	s.c.Put(&corev1.Namespace{Name: simulator.Namespace})
 	output, _, err := runner.Terminal{Cluster: s.c, Editor: editor}.Wait(form, 10*time.Minute)
 	if said := fmt.Sprint(output, err); (err == nil) != (failure == "") || !strings.Contains(said, failure) {
 		s.Errorf("%s\nthe wait says: %s\nwant: %q", s.c.RecentLog(), said, failure)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -30,7 +29,7 @@ func TestAnIgnoredSourceThatLacksARequiredKeyBlocksTheRestart(t *testing.T) {
 }
 
 func (s *scenario) underPodSecurity() *scenario {
-	s.c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: simulator.Namespace}})
+	s.c.Put(&corev1.Namespace{Name: simulator.Namespace})
 	s.withDefaults().withLeader()
 	s.c.EnforcePodSecurity(simulator.Namespace, true)
 	s.rotate("2")

@@ -17,7 +17,7 @@ import (
 func crashingTenant(t *testing.T, limit int32, selector metav1.LabelSelector) *scenario {
 	s := newScenario(t, v1alpha1.Deployment, 1)
 	for _, name := range []string{simulator.Namespace, "tenant"} {
-		s.c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"team": name}}})
+		s.c.Put(&corev1.Namespace{Name: name, Labels: map[string]string{"team": name}})
 	}
 	s.c.Write(simulator.CopyIn("tenant", simulator.DB), map[string]string{"a": simulator.ContentMark})
 	s.c.Advance(time.Minute)

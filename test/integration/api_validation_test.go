@@ -44,7 +44,7 @@ var _ = Describe("The API", func() {
 		w := deployment(namespace, "web")
 		create(ctx, w)
 		bad := &v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "web"},
+			Namespace: namespace, Name: "web",
 			Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment,
 				Name: "web", UID: w.UID}},
 		}
@@ -178,7 +178,7 @@ func manualRequestSpec(at string) string {
 // withoutWebhooks does something while KICK's webhooks are not registered.
 func withoutWebhooks(ctx context.Context, do func()) {
 	GinkgoHelper()
-	registered := &admissionregistrationv1.ValidatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: "kick"}}
+	registered := &admissionregistrationv1.ValidatingWebhookConfiguration{Name: "kick"}
 	refresh(ctx, registered)
 	Expect(k8s.Delete(ctx, registered)).To(Succeed())
 	DeferCleanup(func(ctx SpecContext) {

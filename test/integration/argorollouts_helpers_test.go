@@ -34,12 +34,10 @@ func newFakeArgoRollout(ctx context.Context, r *argo.Rollout, from *appsv1.Deplo
 	pod := from.Spec.Template.DeepCopy()
 	pod.Labels[argo.HashLabel] = fakeTemplateHash
 	create(ctx, &appsv1.ReplicaSet{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: r.GetNamespace(), Name: r.GetName() + "-" + fakeTemplateHash, Labels: pod.Labels,
-			Annotations:     map[string]string{"rollout.argoproj.io/revision": "1"},
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(r, r.GroupVersionKind())},
-		},
-		Spec: appsv1.ReplicaSetSpec{Replicas: new(int32(replicas)), Selector: &metav1.LabelSelector{MatchLabels: pod.Labels}, Template: *pod},
+		Namespace: r.GetNamespace(), Name: r.GetName() + "-" + fakeTemplateHash, Labels: pod.Labels,
+		Annotations:     map[string]string{"rollout.argoproj.io/revision": "1"},
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(r, r.GroupVersionKind())},
+		Spec:            appsv1.ReplicaSetSpec{Replicas: new(int32(replicas)), Selector: &metav1.LabelSelector{MatchLabels: pod.Labels}, Template: *pod},
 	})
 	played := fakeArgoRollout{r}
 	played.serving(ctx)

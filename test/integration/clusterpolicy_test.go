@@ -20,7 +20,7 @@ import (
 
 // clusterPolicy is a cluster policy that acts at once. It selects the namespaces whose label stage is its name.
 func clusterPolicy(name string, edit func(*v1alpha1.ClusterKickPolicySpec)) *v1alpha1.ClusterKickPolicy {
-	p := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1alpha1.ClusterKickPolicySpec{
+	p := &v1alpha1.ClusterKickPolicy{Name: name, Spec: v1alpha1.ClusterKickPolicySpec{
 		NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{"stage": name}}, Restart: selectAllPolicy("").Spec.Restart,
 	}}
 	edit(&p.Spec)
@@ -38,7 +38,7 @@ func applyClusterPolicy(ctx context.Context, p *v1alpha1.ClusterKickPolicy) *v1a
 
 func labelStage(ctx context.Context, namespace, stage string) string {
 	GinkgoHelper()
-	change(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, func(n *corev1.Namespace) { n.Labels["stage"] = stage })
+	change(ctx, &corev1.Namespace{Name: namespace}, func(n *corev1.Namespace) { n.Labels["stage"] = stage })
 	return namespace
 }
 
@@ -65,7 +65,7 @@ var _ = Describe("A ClusterKickPolicy", func() {
 		patch := func(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }
 		Expect(adam.Delete(ctx, freeze)).To(Satisfy(apierrors.IsForbidden))
 		Expect(adam.Patch(ctx, freeze, patch(`{"spec":{"dryRun":true}}`))).To(Satisfy(apierrors.IsForbidden))
-		Expect(adam.Patch(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}},
+		Expect(adam.Patch(ctx, &corev1.Namespace{Name: namespace},
 			patch(`{"metadata":{"labels":{"stage":null}}}`))).To(Satisfy(apierrors.IsForbidden))
 		Expect(adam.Patch(ctx, w, patch(`{"spec":{"template":{"metadata":{"annotations":{"`+v1alpha1.RestartedAtAnnotation+`":"now"}}}}}`))).To(
 			MatchError(ContainSubstring("kubectl kick restart")))
@@ -92,7 +92,7 @@ var _ = Describe("A ClusterKickPolicy", func() {
 
 	It("manages a new namespace from its first moment, and lets go of one that leaves", func(ctx SpecContext) {
 		p := applyClusterPolicy(ctx, clusterPolicy("all", managing))
-		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "it-", Labels: map[string]string{"stage": "all"}}}
+		namespace := &corev1.Namespace{GenerateName: "it-", Labels: map[string]string{"stage": "all"}}
 		create(ctx, namespace)
 		DeferCleanup(func(ctx context.Context) { Expect(k8s.Delete(ctx, namespace)).To(Succeed()) })
 		source := secret(namespace.Name, "db", "1")

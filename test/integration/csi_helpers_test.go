@@ -53,7 +53,7 @@ func removeDriver(ctx context.Context) {
 func vaultVolume(name string) templateOption {
 	return func(t *corev1.PodTemplateSpec) {
 		source := &corev1.CSIVolumeSource{Driver: "secrets-store.csi.k8s.io", VolumeAttributes: map[string]string{"secretProviderClass": "vault"}}
-		t.Spec.Volumes = append(t.Spec.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{CSI: source}})
+		t.Spec.Volumes = append(t.Spec.Volumes, corev1.Volume{Name: name, CSI: source})
 		app(t).VolumeMounts = append(app(t).VolumeMounts, corev1.VolumeMount{Name: name, MountPath: "/" + name})
 	}
 }

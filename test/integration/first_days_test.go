@@ -10,7 +10,6 @@ import (
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -53,7 +52,7 @@ var _ = Describe("A team that is new to KICK", func() {
 		change(ctx, w, func(d *appsv1.Deployment) { d.Finalizers = []string{hold} })
 		policy := selectAllPolicy(namespace)
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Finalizers = []string{hold} })
-		Expect(k8s.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})).To(Succeed())
+		Expect(k8s.Delete(ctx, &corev1.Namespace{Name: namespace})).To(Succeed())
 		Eventually(func() error { _, err := requestOf(ctx, w); return err }).WithContext(ctx).Should(HaveOccurred())
 		rewrite(ctx, source, "2")
 		Eventually(func(g Gomega) {

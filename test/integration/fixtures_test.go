@@ -116,8 +116,8 @@ func podLabel(key, value string) templateOption {
 
 func template(name string, uses []templateOption) corev1.PodTemplateSpec {
 	t := corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": selectorValue(name)}},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app"}}},
+		Labels: map[string]string{"app": selectorValue(name)},
+		Spec:   corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app"}}},
 	}
 	for _, u := range uses {
 		u(&t)
@@ -168,8 +168,8 @@ func configMap(namespace, name, value string) *corev1.ConfigMap {
 // selectAllPolicy is a policy that manages every workload of a namespace and acts at once.
 func selectAllPolicy(namespace string) *v1alpha1.KickPolicy {
 	return &v1alpha1.KickPolicy{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "everything"},
-		Spec:       v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: lasts(0), MinInterval: lasts(0), CanarySoak: lasts(time.Second)}},
+		Namespace: namespace, Name: "everything",
+		Spec: v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: lasts(0), MinInterval: lasts(0), CanarySoak: lasts(time.Second)}},
 	}
 }
 

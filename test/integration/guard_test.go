@@ -177,7 +177,7 @@ var _ = Describe("The guard webhook", func() {
 		scaleKick(ctx, 0)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 
-		kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
+		kick := &appsv1.Deployment{Namespace: kickNamespace, Name: "kick"}
 		refresh(ctx, kick)
 		system := sharedDeployment(ctx, "kube-system")
 		output, err := bed.Kubectl(ctx, "rollout", "undo", kubectlName(managed), "-n", namespace)

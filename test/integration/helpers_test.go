@@ -24,7 +24,7 @@ import (
 // newNamespace makes a namespace for one spec.
 func newNamespace(ctx context.Context) string {
 	GinkgoHelper()
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "it-"}}
+	namespace := &corev1.Namespace{GenerateName: "it-"}
 	Expect(k8s.Create(ctx, namespace)).To(Succeed())
 	DeferCleanup(func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, namespace))).To(Succeed()) })
 	return namespace.Name
@@ -227,7 +227,7 @@ func selected(ctx context.Context, w client.Object) bool {
 // scaleKick sets the number of replicas of KICK and waits until that many are ready.
 func scaleKick(ctx context.Context, replicas int32) {
 	GinkgoHelper()
-	kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
+	kick := &appsv1.Deployment{Namespace: kickNamespace, Name: "kick"}
 	change(ctx, kick, func(d *appsv1.Deployment) { d.Spec.Replicas = &replicas })
 	Eventually(func(g Gomega) {
 		g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(kick), kick)).To(Succeed())

@@ -124,7 +124,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		kubectl(ctx, "rollout", "restart", "deployment/web-0", "--namespace", namespace)
 		expectRestarts(ctx, 1, workloads[0])
 		for _, name := range []string{namespace, home} {
-			Expect(k8s.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})).To(Succeed())
+			Expect(k8s.Delete(ctx, &corev1.Namespace{Name: name})).To(Succeed())
 		}
 		for _, name := range []string{namespace, home} {
 			Eventually(func() bool {

@@ -24,8 +24,8 @@ import (
 func quotaOf(ctx context.Context, namespace string, name corev1.ResourceName, limit int64) *corev1.ResourceQuota {
 	GinkgoHelper()
 	quota := &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "quota"},
-		Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{name: *resource.NewQuantity(limit, resource.DecimalSI)}},
+		Namespace: namespace, Name: "quota",
+		Spec: corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{name: *resource.NewQuantity(limit, resource.DecimalSI)}},
 	}
 	create(ctx, quota)
 	Eventually(func() corev1.ResourceList {
@@ -42,7 +42,7 @@ func quotaOf(ctx context.Context, namespace string, name corev1.ResourceName, li
 func webhookThatIsDown(ctx context.Context, namespace, resource string) client.Object {
 	GinkgoHelper()
 	configuration := &admissionregistrationv1.ValidatingWebhookConfiguration{
-		ObjectMeta: metav1.ObjectMeta{Name: namespace},
+		Name: namespace,
 		Webhooks: []admissionregistrationv1.ValidatingWebhook{{
 			Name: "down.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(admissionregistrationv1.SideEffectClassNone),
 			ClientConfig: admissionregistrationv1.WebhookClientConfig{
@@ -52,9 +52,7 @@ func webhookThatIsDown(ctx context.Context, namespace, resource string) client.O
 			TimeoutSeconds:    new(int32(1)),
 			Rules: []admissionregistrationv1.RuleWithOperations{{
 				Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Create, admissionregistrationv1.Update},
-				Rule: admissionregistrationv1.Rule{
-					APIGroups: []string{v1alpha1.GroupVersion.Group}, APIVersions: []string{"*"}, Resources: []string{resource},
-				},
+				APIGroups:  []string{v1alpha1.GroupVersion.Group}, APIVersions: []string{"*"}, Resources: []string{resource},
 			}},
 		}},
 	}

@@ -111,7 +111,7 @@ func TestKstatusReadsEveryStateOfARequest(t *testing.T) {
 	for state, want := range requestStates {
 		t.Run(string(state.phase)+" "+state.reason, func(t *testing.T) {
 			object := &v1alpha1.KickRequest{
-				ObjectMeta: metav1.ObjectMeta{Name: "deployment-web", Namespace: "shop", Generation: 1},
+				Name: "deployment-web", Namespace: "shop", Generation: 1,
 				Status: v1alpha1.KickRequestStatus{
 					ObservedGeneration: 1,
 					Phase:              state.phase,

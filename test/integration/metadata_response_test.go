@@ -11,7 +11,6 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -46,7 +45,7 @@ var _ = Describe("A write that asks for a response with only metadata", onEveryV
 		answer = &lastResponse{next: connections.Transport}
 		brief, err = apiserver.WithMetadataOnlyResponses(k8s, config, &http.Client{Transport: answer})
 		Expect(err).NotTo(HaveOccurred())
-		ledger = &v1alpha1.KickLedger{ObjectMeta: metav1.ObjectMeta{Namespace: newNamespace(ctx), Name: "shop"}, SourceNamespace: "shop"}
+		ledger = &v1alpha1.KickLedger{Namespace: newNamespace(ctx), Name: "shop", SourceNamespace: "shop"}
 		create(ctx, ledger)
 	})
 
@@ -97,7 +96,7 @@ var _ = Describe("A write that asks for a response with only metadata", onEveryV
 		Expect(brief.Update(ctx, ledger)).To(And(
 			MatchError(apierrors.IsInvalid, "IsInvalid"), MatchError(ContainSubstring("sourceNamespace"))))
 
-		absent := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: ledger.Namespace, Name: "absent", ResourceVersion: "1"}}
+		absent := &v1alpha1.KickRequest{Namespace: ledger.Namespace, Name: "absent", ResourceVersion: "1"}
 		Expect(brief.Status().Update(ctx, absent)).To(MatchError(apierrors.IsNotFound, "IsNotFound"))
 	})
 })

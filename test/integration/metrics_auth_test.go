@@ -11,7 +11,6 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/test/internal/loopback"
 	"github.com/kick-dev/kick/test/testbed"
@@ -37,7 +36,7 @@ func askForMetrics(ctx context.Context, process testbed.PodProcess, authorizatio
 var _ = Describe("A reader of the metrics", func() {
 	It("must be authenticated and authorized", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "prometheus"}}
+		account := &corev1.ServiceAccount{Namespace: namespace, Name: "prometheus"}
 		create(ctx, account)
 		ticket := &authenticationv1.TokenRequest{}
 		Expect(k8s.SubResource("token").Create(ctx, account, ticket)).To(Succeed())
@@ -58,8 +57,8 @@ var _ = Describe("A reader of the metrics", func() {
 		}
 
 		reader := &rbacv1.ClusterRole{
-			ObjectMeta: metav1.ObjectMeta{Name: namespace + "-metrics"},
-			Rules:      []rbacv1.PolicyRule{{NonResourceURLs: []string{"/metrics"}, Verbs: []string{"get"}}},
+			Name:  namespace + "-metrics",
+			Rules: []rbacv1.PolicyRule{{NonResourceURLs: []string{"/metrics"}, Verbs: []string{"get"}}},
 		}
 		binding := &rbacv1.ClusterRoleBinding{
 			ObjectMeta: reader.ObjectMeta,

@@ -174,10 +174,8 @@ func injectOnUpdate(ctx context.Context, namespace, when string, edits ...func(*
 	}
 	registerMutatingWebhook(ctx, namespace, when, inject, admissionv1.RuleWithOperations{
 		Operations: []admissionv1.OperationType{admissionv1.Update},
-		Rule: admissionv1.Rule{
-			APIGroups: []string{"apps", "argoproj.io"}, APIVersions: []string{"*"},
-			Resources: []string{"daemonsets", "deployments", "rollouts", "statefulsets"},
-		},
+		APIGroups:  []string{"apps", "argoproj.io"}, APIVersions: []string{"*"},
+		Resources: []string{"daemonsets", "deployments", "rollouts", "statefulsets"},
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -53,9 +52,9 @@ func addNode(ctx context.Context, group string, index int, maxPods int64) *corev
 	}
 	cidr := podRange()
 	node := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", group, index), Labels: map[string]string{nodeLabel: group}},
-		Spec:       corev1.NodeSpec{PodCIDR: cidr, PodCIDRs: []string{cidr}},
-		Status:     corev1.NodeStatus{Capacity: capacity, Allocatable: capacity},
+		Name: fmt.Sprintf("%s-%d", group, index), Labels: map[string]string{nodeLabel: group},
+		Spec:   corev1.NodeSpec{PodCIDR: cidr, PodCIDRs: []string{cidr}},
+		Status: corev1.NodeStatus{Capacity: capacity, Allocatable: capacity},
 	}
 	create(ctx, node)
 	DeferCleanup(func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, node))).To(Succeed()) })

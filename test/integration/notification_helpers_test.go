@@ -104,9 +104,7 @@ func (r *receiver) about(name string) []string {
 // hook is the Secret of the receiver.
 func (r *receiver) hook(namespace, name string) *corev1.Secret {
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.NotificationSecretLabel: "true"},
-		},
+		Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.NotificationSecretLabel: "true"},
 		Data: map[string][]byte{
 			v1alpha1.NotificationURLKey:     []byte(r.server.URL + "/" + hookToken),
 			v1alpha1.NotificationHeadersKey: []byte("Authorization: Bearer " + hookToken + "\n"),
@@ -117,7 +115,7 @@ func (r *receiver) hook(namespace, name string) *corev1.Secret {
 // notification subscribes the receiver in the named Secret to all events of a namespace.
 func notification(namespace, secret string, edits ...func(*v1alpha1.KickNotificationSpec)) *v1alpha1.KickNotification {
 	n := &v1alpha1.KickNotification{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: secret},
+		Namespace: namespace, Name: secret,
 		Spec: v1alpha1.KickNotificationSpec{
 			Events: []v1alpha1.NotificationEvent{
 				v1alpha1.NotifyWaitingTooLong, v1alpha1.NotifySucceeded, v1alpha1.NotifyFailed,

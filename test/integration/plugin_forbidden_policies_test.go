@@ -20,9 +20,9 @@ func editorWithoutClusterPolicies(ctx context.Context, namespace string) []strin
 	user := "editor-of-" + namespace
 	for _, role := range []string{"system:discovery", "system:basic-user", "system:public-info-viewer"} {
 		create(ctx, &rbacv1.ClusterRoleBinding{
-			ObjectMeta: metav1.ObjectMeta{Name: user + "-" + role},
-			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
-			Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}},
+			Name:     user + "-" + role,
+			RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
+			Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}},
 		})
 	}
 	flags := append(bindUserRole(ctx, namespace, user, "edit"), "--as-group", "system:unauthenticated", "-n", namespace)

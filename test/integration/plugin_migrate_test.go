@@ -6,7 +6,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -28,7 +27,7 @@ var _ = Describe("kubectl kick migrate", func() {
 		Expect(stderr).To(And(ContainSubstring("Not seen: the flags of Reloader"),
 			ContainSubstring("Not seen: annotations of Secrets")))
 		kubectl(ctx, "apply", "-f", rawManifest(out))
-		plan := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"}}
+		plan := &v1alpha1.KickPolicy{Namespace: namespace, Name: "reload"}
 		settled(ctx, plan, 1, 1)
 		rewrite(ctx, source, "2")
 		waitForPhase(ctx, v1alpha1.PhaseSucceeded, w)
@@ -42,7 +41,7 @@ var _ = Describe("kubectl kick migrate", func() {
 		out := deployment(namespace, "out", envFromSecret("db"))
 		out.Annotations = map[string]string{"example.com/auto": "false"}
 		info := &corev1.ConfigMap{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reloader-meta-info"},
+			Namespace: namespace, Name: "reloader-meta-info",
 			Data: map[string]string{
 				"reloaderOptions": `{"autoReloadAll": true, "isArgoRollouts": true, "reloaderAutoAnnotation": "example.com/auto"}`,
 			},
@@ -62,7 +61,7 @@ var _ = Describe("kubectl kick migrate", func() {
 		printed := pluginOutput(ctx, "migrate", "-n", namespace)
 		Expect(printed).To(And(ContainSubstring("is uninstalled"), ContainSubstring("rollout/front: these policies do not restart Argo")))
 		kubectl(ctx, "apply", "-f", rawManifest(printed))
-		settled(ctx, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"}}, 1, 1)
+		settled(ctx, &v1alpha1.KickPolicy{Namespace: namespace, Name: "reload"}, 1, 1)
 		Expect(pluginOutput(ctx, "migrate", "-n", namespace)).To(Equal(printed), "what is applied already keeps its name")
 	}, NodeTimeout(pollTimeout*2))
 })

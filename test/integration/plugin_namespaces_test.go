@@ -10,7 +10,6 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	reporting "github.com/kick-dev/kick/internal/report"
@@ -75,7 +74,7 @@ var _ = Describe("In several namespaces,", func() {
 		watch := startPlugin(ctx, "status", "-w", "-n", preview)
 		watch.prints(ctx, "Warning: namespace "+preview+" was not found")
 
-		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: preview}}
+		namespace := &corev1.Namespace{Name: preview}
 		create(ctx, namespace)
 		DeferCleanup(func(ctx context.Context) error { return k8s.Delete(ctx, namespace) })
 		source := secret(preview, "db", "1")

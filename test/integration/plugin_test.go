@@ -79,9 +79,9 @@ func pluginOutput(ctx context.Context, arguments ...string) string {
 func bindUserRole(ctx context.Context, namespace, user, role string) []string {
 	GinkgoHelper()
 	create(ctx, &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: user},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
-		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}},
+		Namespace: namespace, Name: user,
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
+		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}},
 	})
 	Eventually(func() error { // The API server authorizes from a cache.
 		return clientOf(bed.As(user)).List(ctx, &v1alpha1.KickPolicyList{}, client.InNamespace(namespace))
@@ -310,7 +310,7 @@ var _ = Describe("kubectl kick doctor", func() {
 	}, NodeTimeout(pollTimeout))
 
 	It("finds a permission that is missing", func(ctx SpecContext) {
-		role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "kick-manager"}}
+		role := &rbacv1.ClusterRole{Name: "kick-manager"}
 		refresh(ctx, role)
 		whole := role.DeepCopy()
 		DeferCleanup(func(ctx SpecContext) {

@@ -99,7 +99,7 @@ func removeHostPID(ctx context.Context, w client.Object) {
 	}
 	registerMutatingWebhook(ctx, w.GetNamespace(), "true", fix, admissionv1.RuleWithOperations{
 		Operations: []admissionv1.OperationType{admissionv1.Create},
-		Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{"pods"}},
+		APIGroups:  []string{""}, APIVersions: []string{"v1"}, Resources: []string{"pods"},
 	})
 	Eventually(func(g Gomega) {
 		pod := &corev1.Pod{ObjectMeta: metadata(w.GetNamespace(), "try"), Spec: *templateOf(w).Spec.DeepCopy()}

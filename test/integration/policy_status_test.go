@@ -77,7 +77,7 @@ func unguarded(ctx SpecContext, namespace string) {
 			}
 		})
 	}
-	configuration := &admissionv1.ValidatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: "kick"}}
+	configuration := &admissionv1.ValidatingWebhookConfiguration{Name: "kick"}
 	exclude(ctx, configuration, namespace, kickNamespace)
 	DeferCleanup(func(ctx SpecContext) { exclude(ctx, configuration) })
 	Eventually(func() error { // the API server takes a moment to see it

@@ -24,7 +24,7 @@ import (
 func manualRequest(w client.Object, user string) *v1alpha1.KickRequest {
 	wrapped, _ := workload.Of(w)
 	return &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.GetNamespace(), Name: request.Name(kindOf(w), w.GetName())},
+		Namespace: w.GetNamespace(), Name: request.Name(kindOf(w), w.GetName()),
 		Spec: v1alpha1.KickRequestSpec{
 			TargetRef: wrapped.TargetRef(),
 			Manual:    &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(time.Now().Truncate(time.Microsecond)), RequestedBy: user},
@@ -36,7 +36,7 @@ func manualRequest(w client.Object, user string) *v1alpha1.KickRequest {
 func grantRequestVerbs(ctx context.Context, namespace, user string, verbs ...string) client.Client {
 	GinkgoHelper()
 	role := &rbacv1.Role{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: user},
+		Namespace: namespace, Name: user,
 		Rules: []rbacv1.PolicyRule{{APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"kickrequests"},
 			Verbs: verbs}},
 	}

@@ -13,7 +13,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
@@ -112,7 +111,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		}).WithContext(ctx).Should(Succeed())
 
 		// The StatefulSet controller goes on only when the Pod of the bad revision is gone.
-		stuck := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "web-1"}}
+		stuck := &corev1.Pod{Namespace: namespace, Name: "web-1"}
 		Expect(k8s.Delete(ctx, stuck)).To(Succeed())
 		stuckOn(ctx, w, "web-1", second)
 		finishRollouts(ctx, w)

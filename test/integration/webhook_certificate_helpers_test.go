@@ -90,7 +90,7 @@ func (c *webhookCalls) stop() []error {
 func renew(ctx context.Context, home string) *x509.Certificate {
 	GinkgoHelper()
 	before := storedCertificate(ctx, home)
-	certificate := &certmanagerv1.Certificate{ObjectMeta: metav1.ObjectMeta{Namespace: home, Name: release + "-webhook"}}
+	certificate := &certmanagerv1.Certificate{Namespace: home, Name: release + "-webhook"}
 	Eventually(func(g Gomega) {
 		g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(certificate), certificate)).To(Succeed())
 		certificate.Status.Conditions = append(certificate.Status.Conditions, certmanagerv1.CertificateCondition{
@@ -145,7 +145,7 @@ func trustedCAs(ctx context.Context) []string {
 // removeCABundles takes the CAs out of the registration of the webhooks.
 func removeCABundles(ctx context.Context) {
 	GinkgoHelper()
-	registration := &admissionv1.ValidatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: release}}
+	registration := &admissionv1.ValidatingWebhookConfiguration{Name: release}
 	change(ctx, registration, func(r *admissionv1.ValidatingWebhookConfiguration) {
 		for i := range r.Webhooks {
 			r.Webhooks[i].ClientConfig.CABundle = nil

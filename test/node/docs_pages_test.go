@@ -18,7 +18,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -29,11 +28,11 @@ import (
 
 func newReader(ctx context.Context) manual.Reader {
 	GinkgoHelper()
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "reader-"}}
+	namespace := &corev1.Namespace{GenerateName: "reader-"}
 	Expect(k8s.Create(ctx, namespace)).To(Succeed())
 	DeferCleanup(func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, namespace))).To(Succeed()) })
 	// The API server reaches the webhook only once kube-proxy has caught up.
-	probe := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "probe", Namespace: namespace.Name}}
+	probe := &v1alpha1.KickPolicy{Name: "probe", Namespace: namespace.Name}
 	Eventually(func() error { return k8s.Create(ctx, probe, client.DryRunAll) }).WithContext(ctx).Should(Succeed())
 
 	plugin, err := filepath.Abs(released("kubectl-kick_linux_*[0-9]"))

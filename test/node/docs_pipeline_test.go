@@ -14,7 +14,6 @@ import (
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -277,7 +276,7 @@ done`)
 		c := newPipelineFixture(ctx)
 		first := c.scenarios[0]
 		template := first.template("debug", []podOption{readsKey("password")})
-		debug := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "debug", Labels: template.Labels}, Spec: template.Spec}
+		debug := &corev1.Pod{Name: "debug", Labels: template.Labels, Spec: template.Spec}
 		first.create(debug)
 		first.awaitRunning(oldPassword, debug)
 		Expect(c.ends(c.start(leakPipeline(), newPassword))).NotTo(Succeed(), c.output)

@@ -23,11 +23,11 @@ const (
 var theSource = corev1.LocalObjectReference{Name: sourceName}
 
 func secret(value string) *corev1.Secret {
-	return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: sourceName}, Data: map[string][]byte{sourceKey: []byte(value)}}
+	return &corev1.Secret{Name: sourceName, Data: map[string][]byte{sourceKey: []byte(value)}}
 }
 
 func configMap(value string) *corev1.ConfigMap {
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: sourceName}, Data: map[string]string{sourceKey: value}}
+	return &corev1.ConfigMap{Name: sourceName, Data: map[string]string{sourceKey: value}}
 }
 
 // podOption changes a Pod whose one container runs the application.
@@ -58,7 +58,7 @@ func projectedSecrets(names ...string) podOption {
 	return func(pod *corev1.PodSpec) {
 		volume := &corev1.ProjectedVolumeSource{}
 		for _, name := range names {
-			projection := &corev1.SecretProjection{LocalObjectReference: corev1.LocalObjectReference{Name: name}}
+			projection := &corev1.SecretProjection{Name: name}
 			volume.Sources = append(volume.Sources, corev1.VolumeProjection{Secret: projection})
 		}
 		mountFolder(pod, corev1.VolumeSource{Projected: volume})
@@ -107,7 +107,7 @@ func preStopHook(pod *corev1.PodSpec) { app(pod).Lifecycle = &corev1.Lifecycle{P
 
 func livenessProbe(pod *corev1.PodSpec) {
 	app(pod).LivenessProbe = &corev1.Probe{
-		ProbeHandler:  corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(truth.LivenessPort)}},
+		TCPSocket:     &corev1.TCPSocketAction{Port: intstr.FromInt32(truth.LivenessPort)},
 		PeriodSeconds: 1,
 	}
 	// A busy machine must not fail the liveness probe before the application listens.
@@ -130,7 +130,7 @@ func (s *scenario) template(name string, traits []podOption) corev1.PodTemplateS
 	for _, apply := range traits {
 		apply(&pod)
 	}
-	return corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labelsOf(name)}, Spec: pod}
+	return corev1.PodTemplateSpec{Labels: labelsOf(name), Spec: pod}
 }
 
 func labelsOf(workload string) client.MatchingLabels { return client.MatchingLabels{"app": workload} }
@@ -145,23 +145,23 @@ func (s *scenario) deployment(traits ...podOption) *appsv1.Deployment {
 
 func (s *scenario) namedDeployment(name string, traits ...podOption) *appsv1.Deployment {
 	return &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       appsv1.DeploymentSpec{Selector: selecting(name), Template: s.template(name, traits)},
+		Name: name,
+		Spec: appsv1.DeploymentSpec{Selector: selecting(name), Template: s.template(name, traits)},
 	}
 }
 
 func (s *scenario) statefulSet(traits ...podOption) *appsv1.StatefulSet {
 	const name = "store"
 	return &appsv1.StatefulSet{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       appsv1.StatefulSetSpec{Selector: selecting(name), Template: s.template(name, traits), ServiceName: "none"},
+		Name: name,
+		Spec: appsv1.StatefulSetSpec{Selector: selecting(name), Template: s.template(name, traits), ServiceName: "none"},
 	}
 }
 
 func (s *scenario) daemonSet(traits ...podOption) *appsv1.DaemonSet {
 	const name = "agent"
 	return &appsv1.DaemonSet{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       appsv1.DaemonSetSpec{Selector: selecting(name), Template: s.template(name, traits)},
+		Name: name,
+		Spec: appsv1.DaemonSetSpec{Selector: selecting(name), Template: s.template(name, traits)},
 	}
 }

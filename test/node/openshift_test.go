@@ -14,7 +14,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/core/selfsigned"
@@ -47,8 +46,8 @@ var _ = Describe("The manager", func() {
 		certificate, key, err := selfsigned.Issue("kick-webhook."+kickNamespace+".svc", time.Now(), rand.Reader)
 		Expect(err).NotTo(HaveOccurred())
 		Expect(k8s.Create(ctx, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "mounted"},
-			Data:       map[string][]byte{corev1.TLSCertKey: certificate, corev1.TLSPrivateKeyKey: key},
+			Namespace: kickNamespace, Name: "mounted",
+			Data: map[string][]byte{corev1.TLSCertKey: certificate, corev1.TLSPrivateKeyKey: key},
 		})).To(Succeed())
 		upgrade := func(values string) {
 			GinkgoHelper()

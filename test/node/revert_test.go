@@ -25,7 +25,7 @@ const copiedFile = "copied"
 func copyingSidecar(pod *corev1.PodSpec) {
 	mountFolder(pod, corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	pod.Volumes = append(pod.Volumes, corev1.Volume{
-		Name: "source", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: theSource}},
+		Name: "source", ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: theSource},
 	})
 	script := fmt.Sprintf("trap exit TERM; while :; do cp /source/%s %[2]s.new && mv %[2]s.new %[2]s && cp %[2]s %s; sleep 1; done",
 		sourceKey, truth.ValueFile, path.Join(string(truth.Mounted), copiedFile))
@@ -33,7 +33,7 @@ func copyingSidecar(pod *corev1.PodSpec) {
 		Name: "copy", Image: testbed.BusyboxImage, RestartPolicy: new(corev1.ContainerRestartPolicyAlways), Command: []string{"sh", "-c", script},
 		VolumeMounts: append([]corev1.VolumeMount{{Name: "source", MountPath: "/source"}}, app(pod).VolumeMounts...),
 		StartupProbe: &corev1.Probe{
-			ProbeHandler:  corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{"sh", "-c", "test -f " + truth.ValueFile}}},
+			Exec:          &corev1.ExecAction{Command: []string{"sh", "-c", "test -f " + truth.ValueFile}},
 			PeriodSeconds: 1, TimeoutSeconds: 60, FailureThreshold: 600,
 		},
 	}}

@@ -23,14 +23,14 @@ var _ = Describe("A password", func() {
 		s.patch(s.policy, `{"spec": {"discovery": {"workloadSelector": {"matchExpressions": [{"key": "legacy", "operator": "DoesNotExist"}]}}}}`)
 		deployment := func(name string, traits ...podOption) *appsv1.Deployment {
 			return &appsv1.Deployment{
-				ObjectMeta: metav1.ObjectMeta{Name: name},
-				Spec:       appsv1.DeploymentSpec{Selector: selecting(name), Template: s.template(name, traits)},
+				Name: name,
+				Spec: appsv1.DeploymentSpec{Selector: selecting(name), Template: s.template(name, traits)},
 			}
 		}
 		managed := []client.Object{s.deployment(secretKeyRef), deployment("api", secretVolume), s.statefulSet(secretKeyRef)}
 		legacy := deployment("legacy", secretKeyRef)
 		legacy.Labels = map[string]string{"legacy": "true"}
-		export := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "export"}}
+		export := &batchv1.Job{Name: "export"}
 		export.Spec.Template = s.template(export.Name, []podOption{secretKeyRef})
 		export.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
 		source := secret("old")

@@ -12,7 +12,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -28,13 +27,13 @@ type scenario struct {
 
 func newScenario(ctx context.Context) *scenario {
 	GinkgoHelper()
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "spec-"}}
+	namespace := &corev1.Namespace{GenerateName: "spec-"}
 	Expect(k8s.Create(ctx, namespace)).To(Succeed())
 	folder := truth.Folder(filepath.Join(node.Dir(), "truth", namespace.Name))
 	Expect(os.MkdirAll(string(folder), 0o755)).To(Succeed())
 	s := &scenario{
-		observer: observer{ctx: ctx, namespace: namespace.Name, truth: folder, verifier: startVerifier(namespace.Name, folder)},
-		policy:   &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "everything"}},
+		ctx: ctx, namespace: namespace.Name, truth: folder, verifier: startVerifier(namespace.Name, folder),
+		policy: &v1alpha1.KickPolicy{Name: "everything"},
 	}
 	DeferCleanup(s.describeFailure)
 	// The API server reaches the webhook only once kube-proxy has caught up.

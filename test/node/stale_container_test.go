@@ -10,7 +10,6 @@ import (
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -100,7 +99,7 @@ var _ = Describe("A container that starts after a change, but with the old value
 	It("is replaced if another, missing source has frozen its projected volume", func(ctx SpecContext) {
 		s := newScenario(ctx)
 		other := func() *corev1.Secret {
-			return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "other"}, StringData: map[string]string{"other": "same"}}
+			return &corev1.Secret{Name: "other", StringData: map[string]string{"other": "same"}}
 		}
 		source := secret("old")
 		web := s.deployment(projectedSecrets(sourceName, "other"))

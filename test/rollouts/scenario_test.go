@@ -51,7 +51,7 @@ func newSerialScenario(t *testing.T) *scenario {
 	s := &scenario{WithT: NewWithT(t), t: t}
 	s.SetDefaultEventuallyTimeout(pollTimeout)
 	s.SetDefaultEventuallyPollingInterval(pollInterval)
-	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "story-"}}
+	namespace := &corev1.Namespace{GenerateName: "story-"}
 	s.create(namespace)
 	s.namespace = namespace.Name
 	s.create(s.secret("db"))

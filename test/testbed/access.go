@@ -69,12 +69,12 @@ func run(cmd *exec.Cmd) (string, error) {
 
 func (s *site) configOf(user string) *rest.Config {
 	return &rest.Config{
-		Host:            s.server,
-		BearerToken:     s.credentials.tokens[user],
-		TLSClientConfig: rest.TLSClientConfig{CAData: s.credentials.caPEM},
-		QPS:             clientQPS,
-		Burst:           clientBurst,
-		UserAgent:       "testbed-" + user,
+		Host:        s.server,
+		BearerToken: s.credentials.tokens[user],
+		CAData:      s.credentials.caPEM,
+		QPS:         clientQPS,
+		Burst:       clientBurst,
+		UserAgent:   "testbed-" + user,
 	}
 }
 

@@ -20,7 +20,7 @@ func TestAuditLogCountsRequestsBetweenMarks(t *testing.T) {
 		t.Fatal(err)
 	}
 	create := func(name string) {
-		configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		configMap := &corev1.ConfigMap{Name: name}
 		if _, err := client.CoreV1().ConfigMaps(ns).Create(t.Context(), configMap, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}

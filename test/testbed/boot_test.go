@@ -18,7 +18,7 @@ func TestDeploymentRollsOutWithReadyPods(t *testing.T) {
 	ns := namespace(t)
 	labels := map[string]string{"app": "web"}
 	deployment := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Name: "web"},
+		Name: "web",
 		Spec: appsv1.DeploymentSpec{
 			Replicas: new(int32(3)),
 			Selector: &metav1.LabelSelector{MatchLabels: labels},

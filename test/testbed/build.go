@@ -58,7 +58,7 @@ func newBuilder(ctx context.Context, options BuildOptions) (*builder, error) {
 	}
 	b := &builder{
 		components: filepath.Join(root, "test", "testbed", "components"),
-		store:      store{reporter: reporter{options.Out}, cache: options.Cache},
+		reporter:   reporter{options.Out}, cache: options.Cache,
 	}
 	if b.out == nil {
 		b.out = io.Discard

@@ -50,7 +50,7 @@ func TestASecondAPIServerServesWhileTheFirstIsDown(t *testing.T) {
 	ns := namespace(t)
 	first := shared.Component(testbed.APIServer)
 	first.Stop()
-	written := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "meanwhile"}}
+	written := &corev1.ConfigMap{Name: "meanwhile"}
 	if _, err := second.CoreV1().ConfigMaps(ns).Create(t.Context(), written, metav1.CreateOptions{}); err != nil {
 		t.Error(err)
 	}
@@ -91,7 +91,7 @@ func TestPausedComponentDoesNotAnswer(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	_, err := shared.client.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: "paused-"},
+		GenerateName: "paused-",
 	}, metav1.CreateOptions{})
 	if err == nil {
 		t.Error("want no answer")

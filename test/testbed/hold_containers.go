@@ -64,7 +64,7 @@ func (p nodeProcess) createHoldingRuntimeClass(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
-	class := &nodev1.RuntimeClass{ObjectMeta: metav1.ObjectMeta{Name: HoldingRuntime}, Handler: HoldingRuntime}
+	class := &nodev1.RuntimeClass{Name: HoldingRuntime, Handler: HoldingRuntime}
 	if _, err := client.NodeV1().RuntimeClasses().Create(ctx, class, metav1.CreateOptions{}); err != nil {
 		return fmt.Errorf("create RuntimeClass %s: %w", class.Name, err)
 	}

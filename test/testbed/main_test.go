@@ -103,7 +103,7 @@ func eventually(t *testing.T, check func() error) {
 func namespace(t *testing.T) string {
 	t.Helper()
 	created, err := shared.client.CoreV1().Namespaces().Create(t.Context(),
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})
+		&corev1.Namespace{GenerateName: "test-"}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

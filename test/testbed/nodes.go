@@ -136,15 +136,13 @@ func newNode(index int) *corev1.Node {
 		corev1.ResourcePods:   resource.MustParse("10k"),
 	}
 	return &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: name,
-			Labels: map[string]string{
-				corev1.LabelHostname:       name,
-				corev1.LabelOSStable:       "linux",
-				corev1.LabelArchStable:     "amd64",
-				corev1.LabelTopologyZone:   fmt.Sprintf("zone-%d", index%3),
-				corev1.LabelTopologyRegion: "testbed",
-			},
+		Name: name,
+		Labels: map[string]string{
+			corev1.LabelHostname:       name,
+			corev1.LabelOSStable:       "linux",
+			corev1.LabelArchStable:     "amd64",
+			corev1.LabelTopologyZone:   fmt.Sprintf("zone-%d", index%3),
+			corev1.LabelTopologyRegion: "testbed",
 		},
 		Spec:   corev1.NodeSpec{PodCIDR: podRange(index), PodCIDRs: []string{podRange(index)}},
 		Status: corev1.NodeStatus{Capacity: capacity, Allocatable: capacity},

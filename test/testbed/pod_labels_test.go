@@ -18,7 +18,7 @@ import (
 func createLabeledPod(t *testing.T, ns, label, value string) {
 	t.Helper()
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "special"},
+		Name: "special",
 		Spec: corev1.PodSpec{
 			InitContainers: []corev1.Container{
 				{Name: "init", Image: "init:1"},

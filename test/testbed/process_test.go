@@ -30,12 +30,12 @@ type selfReport struct {
 // newManagerPod is a Pod of the fake manager, as a chart would write it.
 func newManagerPod() *corev1.Pod {
 	health := &corev1.Probe{
-		ProbeHandler:     corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/healthz", Port: intstr.FromString("health")}},
+		HTTPGet:          &corev1.HTTPGetAction{Path: "/healthz", Port: intstr.FromString("health")},
 		PeriodSeconds:    1,
 		FailureThreshold: 2,
 	}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "manager", Labels: map[string]string{"app": "manager"}},
+		Name: "manager", Labels: map[string]string{"app": "manager"},
 		Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{
 				Name:           "manager",
@@ -120,10 +120,10 @@ func newPodWithEnvAndMounts() *corev1.Pod {
 	}
 	container.VolumeMounts = []corev1.VolumeMount{{Name: "certs", MountPath: "/etc/certs"}, {Name: "settings", MountPath: "/etc/settings"}}
 	pod.Spec.Volumes = []corev1.Volume{
-		{Name: "certs", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
-		{Name: "settings", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: "absent"}, Optional: new(true),
-		}}},
+		{Name: "certs", EmptyDir: &corev1.EmptyDirVolumeSource{}},
+		{Name: "settings", ConfigMap: &corev1.ConfigMapVolumeSource{
+			Name: "absent", Optional: new(true),
+		}},
 	}
 	return pod
 }
@@ -220,13 +220,12 @@ func TestPodWaitsForItsSecretAndSeesItChange(t *testing.T) {
 	container := &pod.Spec.Containers[0]
 	container.Args = append(container.Args, "/etc/secret/key")
 	container.VolumeMounts = []corev1.VolumeMount{{Name: "secret", MountPath: "/etc/secret"}}
-	pod.Spec.Volumes = []corev1.Volume{{Name: "secret", VolumeSource: corev1.VolumeSource{
-		Secret: &corev1.SecretVolumeSource{SecretName: "late"},
-	}}}
+	pod.Spec.Volumes = []corev1.Volume{{Name: "secret",
+		Secret: &corev1.SecretVolumeSource{SecretName: "late"}}}
 	createPod(t, ns, pod)
 	awaitPod(t, ns, "manager", isCreating)
 
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "late"}, StringData: map[string]string{"key": "one"}}
+	secret := &corev1.Secret{Name: "late", StringData: map[string]string{"key": "one"}}
 	secrets := shared.client.CoreV1().Secrets(ns)
 	if _, err := secrets.Create(t.Context(), secret, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)

@@ -55,9 +55,8 @@ func newWebhookPod() *corev1.Pod {
 	container.Args = append(container.Args, "--webhook-port=9443", "--webhook-cert-dir=/etc/certs")
 	container.Ports = append(container.Ports, corev1.ContainerPort{Name: "webhook", ContainerPort: 9443})
 	container.VolumeMounts = []corev1.VolumeMount{{Name: "certs", MountPath: "/etc/certs", ReadOnly: true}}
-	pod.Spec.Volumes = []corev1.Volume{{Name: "certs", VolumeSource: corev1.VolumeSource{
-		Secret: &corev1.SecretVolumeSource{SecretName: "webhook-certs"},
-	}}}
+	pod.Spec.Volumes = []corev1.Volume{{Name: "certs",
+		Secret: &corev1.SecretVolumeSource{SecretName: "webhook-certs"}}}
 	return pod
 }
 
@@ -80,7 +79,7 @@ func installWebhook(t *testing.T, ns string) {
 }
 
 func createConfigMap(t *testing.T, ns, label string) error {
-	configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "x-", Labels: map[string]string{label: ""}}}
+	configMap := &corev1.ConfigMap{GenerateName: "x-", Labels: map[string]string{label: ""}}
 	_, err := shared.client.CoreV1().ConfigMaps(ns).Create(t.Context(), configMap, metav1.CreateOptions{})
 	return err
 }

@@ -32,7 +32,7 @@ func apiServer(t *testing.T, answer http.HandlerFunc) (*httptest.Server, *rest.C
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	return server, &rest.Config{Host: server.URL, TLSClientConfig: rest.TLSClientConfig{CAData: authority}}
+	return server, &rest.Config{Host: server.URL, CAData: authority}
 }
 
 func TestOnlyAnUnavailableAPIServerIsRetried(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -20,7 +19,7 @@ func TestAWriteAcceptsTheWholeObjectAsItsResponse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	created := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}
+	created := &v1alpha1.KickRequest{Namespace: "shop", Name: "web"}
 	if err := writer.Create(t.Context(), created); err != nil || created.UID != "1234" || created.ResourceVersion != "7" {
 		t.Errorf("got %+v, %v", created.ObjectMeta, err)
 	}

@@ -24,7 +24,7 @@ func TestOnlyAMissingPermissionTurnsOffTheBudgetsOfItsNamespace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		resource := policyv1.SchemeGroupVersion.WithResource("poddisruptionbudgets")
 		objects := dynamicfake.NewSimpleDynamicClient(scheme.Scheme,
-			&policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}})
+			&policyv1.PodDisruptionBudget{Namespace: "shop", Name: "web"})
 		errByNamespace := map[string]error{
 			"forbidden":    apierrors.NewForbidden(resource.GroupResource(), "", errors.New("no role")),
 			"unauthorized": apierrors.NewUnauthorized("the token has expired"),

@@ -20,7 +20,6 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/cert"
@@ -124,7 +123,7 @@ func (r *Rotator) reconcile(ctx context.Context) error {
 
 // ensureSecret returns the certificate of the Secret. It first replaces a certificate that is missing, damaged or due for renewal.
 func (r *Rotator) ensureSecret(ctx context.Context) (tls.Certificate, error) {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: r.Secret.Namespace, Name: r.Secret.Name}, Type: corev1.SecretTypeTLS}
+	secret := &corev1.Secret{Namespace: r.Secret.Namespace, Name: r.Secret.Name, Type: corev1.SecretTypeTLS}
 	if err := client.IgnoreNotFound(r.Client.Get(ctx, r.Secret, secret)); err != nil {
 		return tls.Certificate{}, err
 	}

@@ -8,7 +8,6 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -21,7 +20,7 @@ func TestARenewedCertificateIsServedOnlyAfterItIsRegistered(t *testing.T) {
 	began := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	clock := clocktesting.NewFakeClock(began)
 	cluster := fake.NewClientBuilder().WithObjects(&admissionv1.ValidatingWebhookConfiguration{
-		ObjectMeta: metav1.ObjectMeta{Name: "kick"}, Webhooks: []admissionv1.ValidatingWebhook{{Name: "guard.kick.dev"}},
+		Name: "kick", Webhooks: []admissionv1.ValidatingWebhook{{Name: "guard.kick.dev"}},
 	}).WithInterceptorFuncs(interceptor.Funcs{
 		Update: func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.UpdateOption) error {
 			if _, secret := o.(*corev1.Secret); !secret && updateErr != nil {

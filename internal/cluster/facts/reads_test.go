@@ -31,7 +31,7 @@ func (noBudgets) In(context.Context, string) ([]disruption.Budget, error) { retu
 func TestRefreshedFactsKeepTheClassesThatThePodsMount(t *testing.T) {
 	template := running("app")
 	vault := &corev1.CSIVolumeSource{VolumeAttributes: map[string]string{"secretProviderClass": "vault"}}
-	template.Spec.Volumes = []corev1.Volume{{Name: "secrets", VolumeSource: corev1.VolumeSource{CSI: vault}}}
+	template.Spec.Volumes = []corev1.Volume{{Name: "secrets", CSI: vault}}
 	template.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "secrets"}}
 	named := metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1", Labels: map[string]string{"app": "web"}}
 	web := &appsv1.StatefulSet{

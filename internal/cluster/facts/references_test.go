@@ -20,7 +20,7 @@ import (
 
 // policyWithRenamedAnnotations honours a Reloader whose list of Secrets is example.com/secrets.
 func policyWithRenamedAnnotations() *v1alpha1.KickPolicy {
-	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "renaming"}}
+	p := &v1alpha1.KickPolicy{Namespace: "shop", Name: "renaming"}
 	p.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
 	p.Spec.Discovery.Reloader = &v1alpha1.ReloaderSettings{
 		Annotations: map[string]v1alpha1.AnnotationName{"secret.reloader.stakater.com/reload": "example.com/secrets"},
@@ -34,21 +34,19 @@ func TestARenamedListOnAFlaggerTargetCountsForItsPrimary(t *testing.T) {
 	if err := builder.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
-	target := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "shop", Name: "web", Annotations: map[string]string{"example.com/secrets": "licence, db"},
-	}}
-	primary := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
+	target := &appsv1.Deployment{
+		Namespace: "shop", Name: "web", Annotations: map[string]string{"example.com/secrets": "licence, db"}}
+	primary := &appsv1.Deployment{
 		Namespace: "shop", Name: "web-primary", Labels: map[string]string{"app": "web-primary"},
-		OwnerReferences: []metav1.OwnerReference{{APIVersion: "flagger.app/v1beta1", Kind: "Canary", Name: "web", Controller: new(true)}},
-	}}
-	copied := corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "db-primary"}}}
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "flagger.app/v1beta1", Kind: "Canary", Name: "web", Controller: new(true)}}}
+	copied := corev1.EnvFromSource{SecretRef: &corev1.SecretEnvSource{Name: "db-primary"}}
 	primary.Spec.Template.Spec.Containers = []corev1.Container{{EnvFrom: []corev1.EnvFromSource{copied}}}
 	selecting := policyWithRenamedAnnotations()
 	selecting.Spec.Discovery.WorkloadSelector.MatchLabels = primary.Labels
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects([]client.Object{target, primary, selecting}...).Build()
 	resolver := &facts.Resolver{Cache: c, Workloads: &workload.Client{Live: c}}
 	for name, want := range map[string]int{"licence": 1, "db": 0, "other": 0} { // Flagger copies db.
-		key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}}
+		key := source.Key{Namespace: "shop", Kind: v1alpha1.Secret, Name: name}
 		if consumers, err := resolver.Consumers(t.Context(), key, &metav1.ObjectMeta{}); err != nil || len(consumers) != want {
 			t.Errorf("Secret %s has %d consumers, want %d: %v", name, len(consumers), want, err)
 		}

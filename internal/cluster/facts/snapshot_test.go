@@ -21,9 +21,9 @@ import (
 func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 	selector := &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 	web := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1", Generation: 4},
-		Spec:       appsv1.DeploymentSpec{Selector: selector, Template: running("app:2")},
-		Status:     appsv1.DeploymentStatus{ObservedGeneration: 4},
+		Namespace: "shop", Name: "web", UID: "1", Generation: 4,
+		Spec:   appsv1.DeploymentSpec{Selector: selector, Template: running("app:2")},
+		Status: appsv1.DeploymentStatus{ObservedGeneration: 4},
 	}
 	live := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).Build()
 	gatherer := &Gatherer{Resolver: &Resolver{Workloads: &workload.Client{Live: live}, OwnNamespace: "shop"}, Now: time.Now}
@@ -31,11 +31,9 @@ func TestALateRevisionIsReadAgainUntilItExists(t *testing.T) {
 	target, _ := workload.Of(web)
 	for _, step := range []struct{ image, want string }{{"app:1", ""}, {"app:2", "app-2"}, {"app:3", "app-2"}} {
 		set := &appsv1.ReplicaSet{
-			ObjectMeta: metav1.ObjectMeta{
-				Namespace: "shop", Name: strings.ReplaceAll(step.image, ":", "-"), Labels: selector.MatchLabels,
-				OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(web, appsv1.SchemeGroupVersion.WithKind("Deployment"))},
-			},
-			Spec: appsv1.ReplicaSetSpec{Template: running(step.image)},
+			Namespace: "shop", Name: strings.ReplaceAll(step.image, ":", "-"), Labels: selector.MatchLabels,
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(web, appsv1.SchemeGroupVersion.WithKind("Deployment"))},
+			Spec:            appsv1.ReplicaSetSpec{Template: running(step.image)},
 		}
 		if err := live.Create(t.Context(), set); err != nil {
 			t.Fatal(err)

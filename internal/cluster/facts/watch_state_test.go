@@ -6,7 +6,6 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -60,7 +59,7 @@ func TestASourceIsWrittenBeforeANotObservedTemplate(t *testing.T) {
 func deployment(t *testing.T, name, uid string, generation int64) *workload.Workload {
 	t.Helper()
 	w, ok := workload.Of(&appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID(uid), Generation: generation},
+		Namespace: "shop", Name: name, UID: types.UID(uid), Generation: generation,
 	})
 	if !ok {
 		t.Fatal("a Deployment is no workload")

@@ -195,7 +195,7 @@ func newHelmRelease(inventory any) *unstructured.Unstructured {
 
 func newWorkload(t *testing.T, name string, annotations map[string]string) *workload.Workload {
 	t.Helper()
-	w, ok := workload.Of(&appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Annotations: annotations}})
+	w, ok := workload.Of(&appsv1.Deployment{Namespace: "shop", Name: name, Annotations: annotations})
 	if !ok {
 		t.Fatal("no workload")
 	}

@@ -10,7 +10,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -42,11 +41,9 @@ func HasPlaceholder(dryRun *v1alpha1.KickRequest) bool {
 // newDryRun returns a valid request that makes the API server call the webhook.
 func newDryRun(namespace, annotation string) *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: namespace, Name: request.Name(placeholder.Kind, placeholder.Name), Labels: request.Labels(),
-			Annotations: map[string]string{registration.SourcesAnnotation: annotation},
-		},
-		Spec: v1alpha1.KickRequestSpec{TargetRef: placeholder},
+		Namespace: namespace, Name: request.Name(placeholder.Kind, placeholder.Name), Labels: request.Labels(),
+		Annotations: map[string]string{registration.SourcesAnnotation: annotation},
+		Spec:        v1alpha1.KickRequestSpec{TargetRef: placeholder},
 	}
 }
 

@@ -28,8 +28,8 @@ func TestALeaderThatPublishesNothingIsAFailure(t *testing.T) {
 		"it is no longer the leader": {time.Hour, 5 * time.Minute, 5 * time.Minute, false},
 	} {
 		c := fake.NewClientBuilder().WithObjects(&coordinationv1.Lease{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: v1alpha1.LeaderLease},
-			Spec:       coordinationv1.LeaseSpec{AcquireTime: ago(tc.acquired), RenewTime: ago(tc.renewed)},
+			Namespace: "kick-system", Name: v1alpha1.LeaderLease,
+			Spec: coordinationv1.LeaseSpec{AcquireTime: ago(tc.acquired), RenewTime: ago(tc.renewed)},
 		}).Build()
 		if tc.published != never {
 			if err := health.Publish(t.Context(), c, "kick-system", health.Summary{}, now.Add(-tc.published)); err != nil {

@@ -10,12 +10,11 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestAnExportedRecordShowsARollbackAndNoDigest(t *testing.T) {
 	start := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
-	key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
+	key := source.Key{Namespace: "shop", Kind: v1alpha1.Secret, Name: "db"}
 	for want, digests := range map[sourcerecord.RotationState][]string{
 		sourcerecord.RolledBack: {"digest-old", "digest-new", "digest-old"},
 		sourcerecord.Replaced:   {"digest-old", "digest-new", "", "digest-new"},

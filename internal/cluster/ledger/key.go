@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/internal/core/fingerprint"
@@ -89,8 +88,8 @@ func (s *Store) readKey(ctx context.Context) (key fingerprint.Key, version strin
 // storeKey makes the Secret of a key and returns its resourceVersion.
 func (s *Store) storeKey(ctx context.Context, key fingerprint.Key) (version string, err error) {
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: KeySecret},
-		Data:       map[string][]byte{keySecretKey: key.Secret},
+		Namespace: s.namespace, Name: KeySecret,
+		Data: map[string][]byte{keySecretKey: key.Secret},
 	}
 	if err := s.writer.Create(ctx, secret); err != nil {
 		return "", fmt.Errorf("store the fingerprint key: %w", err)

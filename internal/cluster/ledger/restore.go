@@ -12,7 +12,7 @@ import (
 
 // Metadata returns an empty KickLedger that holds metadata alone, for watches.
 func Metadata() *metav1.PartialObjectMetadata {
-	return &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickLedger"}}
+	return &metav1.PartialObjectMetadata{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickLedger"}
 }
 
 // Restore makes a ledger object match the memory: it writes a deleted object again, and deletes an empty one.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
@@ -37,7 +36,7 @@ func TestRestoringALedgerDuringItsDeletionLeavesNothing(t *testing.T) {
 
 func TestAnEmptyLedgerThatAnotherLeaderHasFilledIsNotDeleted(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
-	empty := &v1alpha1.KickLedger{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: "shop"}, SourceNamespace: "shop"}
+	empty := &v1alpha1.KickLedger{Namespace: "kick-system", Name: "shop", SourceNamespace: "shop"}
 	if err := c.Create(t.Context(), empty); err != nil {
 		t.Fatal(err)
 	}

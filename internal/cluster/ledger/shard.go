@@ -7,7 +7,6 @@ import (
 	"weak"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -108,11 +107,9 @@ func (s *Store) save(
 		return "", err
 	}
 	return s.write(ctx, &v1alpha1.KickLedger{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace:       s.namespace,
-			Name:            shard.name,
-			ResourceVersion: shard.resourceVersion,
-		},
+		Namespace:       s.namespace,
+		Name:            shard.name,
+		ResourceVersion: shard.resourceVersion,
 		SourceNamespace: namespace,
 		Records:         list,
 	})

@@ -13,7 +13,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/sourcerecord"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 // The writer of a source's content has changed a label. The next leader has to know that write, or it would mistake its timestamp for the
@@ -35,7 +34,7 @@ func TestANewLeaderKnowsTheWritesThatWereSeen(t *testing.T) {
 		}
 		return store
 	}
-	key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
+	key := source.Key{Namespace: "shop", Kind: v1alpha1.Secret, Name: "db"}
 	state := func(version, content, keyID string, lastWrite time.Time) sourcerecord.SourceState {
 		return sourcerecord.SourceState{ResourceVersion: version, Fingerprint: []byte(content), KeyID: keyID, LastWrite: lastWrite}
 	}

@@ -21,7 +21,7 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	stored := sourcerecord.Record{
 		ResourceVersion: "7", ChangedAt: changed, Fingerprint: []byte("digest-of-all"), KeyID: "k", Pending: true,
 		Previous: sourcerecord.PreviousVersions{
-			{Digest: []byte("digest-of-all"), Span: sourcerecord.Span{Until: changed.Add(-time.Hour)}}, {Digest: []byte("digest-between")},
+			{Digest: []byte("digest-of-all"), Until: changed.Add(-time.Hour)}, {Digest: []byte("digest-between")},
 		},
 		Keys: sourcerecord.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
 	}
@@ -36,7 +36,7 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	if read == nil || !read.ChangedAt.Equal(changed) || read.ResourceVersion != "7" {
 		t.Fatalf("read %+v", read)
 	}
-	reference := sourceref.Reference{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}, RequiredKeys: []string{"user"}}
+	reference := sourceref.Reference{Kind: v1alpha1.Secret, Name: "db", RequiredKeys: []string{"user"}}
 	if missing := read.MissingKey(reference); missing != "" {
 		t.Errorf("missing key %q, which exists", missing)
 	}

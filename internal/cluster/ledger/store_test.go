@@ -47,7 +47,7 @@ func loaded(t *testing.T, c client.Client) *ledger.Store {
 }
 
 func key(name string) source.Key {
-	return source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}}
+	return source.Key{Namespace: "shop", Kind: v1alpha1.Secret, Name: name}
 }
 
 // put changes what is on record.

@@ -8,7 +8,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -93,7 +92,7 @@ func (s *Store) UpdateTrials(ctx context.Context, namespace string, edit func(ca
 	defer s.trialLocks.Lock(namespace)()
 	stored := s.storedTrials(namespace)
 	object := &v1alpha1.KickLedger{
-		ObjectMeta:      metav1.ObjectMeta{Namespace: s.namespace, Name: namespace + trialsSuffix, ResourceVersion: stored.version},
+		Namespace: s.namespace, Name: namespace + trialsSuffix, ResourceVersion: stored.version,
 		SourceNamespace: namespace, Trials: edit(stored.trials),
 	}
 	trials := canary.Trials(slices.Clone(object.Trials))

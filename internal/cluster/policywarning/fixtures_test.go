@@ -22,7 +22,7 @@ func parse(t testing.TB, p *v1alpha1.KickPolicy) policy.Policy {
 }
 
 func policyOf(selector metav1.LabelSelector) *v1alpha1.KickPolicy {
-	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "p"}}
+	p := &v1alpha1.KickPolicy{Name: "p"}
 	p.Spec.Discovery.WorkloadSelector = selector
 	return p
 }

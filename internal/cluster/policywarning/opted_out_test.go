@@ -6,7 +6,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -39,10 +38,10 @@ func TestAPolicyIsWarnedIfItFollowsASourceThatReloaderLeavesOut(t *testing.T) {
 		"a policy for Secrets": {annotations: annotations{r.SecretReload: "db"}, discovery: onlySecrets},
 		"a policy with honor":  {annotations: annotations{r.SecretReload: "db"}, discovery: honoring},
 	} {
-		web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", Annotations: tc.annotations}}
+		web := &appsv1.Deployment{Namespace: "shop", Name: "web", Annotations: tc.annotations}
 		web.Spec.Template.Spec.Containers = []corev1.Container{{Name: "app", EnvFrom: []corev1.EnvFromSource{
-			{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}}},
-			{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "settings"}}},
+			{SecretRef: &corev1.SecretEnvSource{Name: "db"}},
+			{ConfigMapRef: &corev1.ConfigMapEnvSource{Name: "settings"}},
 		}}}
 		w, _ := workload.Of(web)
 		checked := managingPolicy()

@@ -6,7 +6,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -14,10 +13,9 @@ import (
 )
 
 func overridesOfWeb(own, other policy.Policy) []string {
-	w, _ := workload.Of(&appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
+	w, _ := workload.Of(&appsv1.Deployment{
 		Namespace: "shop", Name: "web", Labels: map[string]string{"app": "web"},
-		Annotations: map[string]string{"reloader.stakater.com/auto": "true"},
-	}})
+		Annotations: map[string]string{"reloader.stakater.com/auto": "true"}})
 	return warnOverriddenSettings(own, []policy.Policy{other}, []*workload.Workload{w}, noon)
 }
 
@@ -35,7 +33,7 @@ func TestBothPoliciesAreWarnedThatADefaultOverridesASetting(t *testing.T) {
 		"discovery.generatedSources: Ignore": func(s *spec) { s.Discovery.GeneratedSources = v1alpha1.SourcesIgnore },
 		"discovery.honor: [Reloader]":        func(s *spec) { s.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader} },
 	} {
-		object := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: spec{Discovery: &v1alpha1.Discovery{}}}
+		object := &v1alpha1.ClusterKickPolicy{Name: "all", Spec: spec{Discovery: &v1alpha1.Discovery{}}}
 		edit(&object.Spec)
 		cluster, _ := policy.Parse(object)
 		field, value, _ := strings.Cut(setting, ": ")

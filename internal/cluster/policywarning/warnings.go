@@ -69,7 +69,7 @@ func collectWarnings(checked v1alpha1.Policy, parsed policy.Policy, state cluste
 
 // FromSpec returns the warnings for a valid policy that need nothing but its spec.
 func FromSpec(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Time) []string {
-	in := warningInput{clusterState: clusterState{now: now}, spec: spec, parsed: parsed}
+	in := warningInput{now: now, spec: spec, parsed: parsed}
 	return slices.Concat(
 		warnNeverOpens(in),                       // a schedule that blocks restarts forever
 		warnAlwaysActiveWindows(in),              // a window that always allows or always denies

@@ -16,8 +16,8 @@ import (
 func app(name string) nearbyWorkload {
 	own := labels.Set{"app": name}
 	return nearbyWorkload{
-		SelectorCandidate: policy.SelectorCandidate{Name: "deployment/" + name, Labels: own},
-		policyWorkload:    policy.Workload{Kind: v1alpha1.Deployment, Labels: own},
+		Name: "deployment/" + name, Labels: own,
+		policyWorkload: policy.Workload{Kind: v1alpha1.Deployment, Labels: own},
 	}
 }
 

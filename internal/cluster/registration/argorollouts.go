@@ -16,12 +16,10 @@ func ArgoRolloutRule(webhook string) *admissionregistrationv1.RuleWithOperations
 	}
 	argoRollouts := integration.ArgoRollouts.Resource
 	return &admissionregistrationv1.RuleWithOperations{
-		Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Update},
-		Rule: admissionregistrationv1.Rule{
-			APIGroups:   []string{argoRollouts.Group},
-			APIVersions: []string{argoRollouts.Version},
-			Resources:   []string{argoRollouts.Resource},
-		},
+		Operations:  []admissionregistrationv1.OperationType{admissionregistrationv1.Update},
+		APIGroups:   []string{argoRollouts.Group},
+		APIVersions: []string{argoRollouts.Version},
+		Resources:   []string{argoRollouts.Resource},
 	}
 }
 

@@ -26,7 +26,7 @@ func (r *Reader) InNamespace(ctx context.Context, namespace string, kind v1alpha
 }
 
 func metadataList(kind v1alpha1.SourceKind) *metav1.PartialObjectMetadataList {
-	return &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: string(kind) + "List"}}
+	return &metav1.PartialObjectMetadataList{APIVersion: "v1", Kind: string(kind) + "List"}
 }
 
 // indexNamespaces adds the index of namespaces at its first use. It takes memory for every source, and a standby replica never needs it.

@@ -119,7 +119,7 @@ type snapshot struct {
 // Get implements client.Reader.
 func (s snapshot) Get(ctx context.Context, name client.ObjectKey, object client.Object, options ...client.GetOption) error {
 	kind := v1alpha1.SourceKind(object.GetObjectKind().GroupVersionKind().Kind)
-	got, known := s.known[Key{Namespace: name.Namespace, Source: sourceref.Source{Kind: kind, Name: name.Name}}]
+	got, known := s.known[Key{Namespace: name.Namespace, Kind: kind, Name: name.Name}]
 	into, isMetadata := object.(*metav1.PartialObjectMetadata)
 	if !known || !isMetadata {
 		return s.Reader.Get(ctx, name, object, options...)

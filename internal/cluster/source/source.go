@@ -42,14 +42,14 @@ func (k Key) objectKey() types.NamespacedName {
 
 // Metadata returns an empty object of a source kind that holds metadata alone, for watches and reads of the cache.
 func Metadata(kind v1alpha1.SourceKind) *metav1.PartialObjectMetadata {
-	return &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: string(kind)}}
+	return &metav1.PartialObjectMetadata{APIVersion: "v1", Kind: string(kind)}
 }
 
 // KeyOf names the source whose metadata an object of the given kind holds.
 func KeyOf(kind v1alpha1.SourceKind, object client.Object) Key {
 	return Key{
 		Namespace: object.GetNamespace(),
-		Source:    sourceref.Source{Kind: kind, Name: object.GetName()},
+		Kind:      kind, Name: object.GetName(),
 	}
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 )
 
 func TestLastWriteIgnoresManagersThatOwnNoContent(t *testing.T) {
@@ -72,7 +71,7 @@ func tooLargeVersion() error {
 }
 
 func TestASourceIsReadNoOlderThanItsMetadata(t *testing.T) {
-	stored := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}, Data: map[string][]byte{"password": []byte("x")}}
+	stored := &corev1.Secret{Namespace: "shop", Name: "db", Data: map[string][]byte{"password": []byte("x")}}
 	for name, tc := range map[string]struct {
 		cached    *corev1.Secret
 		recorded  string
@@ -111,7 +110,7 @@ func TestASourceIsReadNoOlderThanItsMetadata(t *testing.T) {
 				}},
 			)
 			reader := &source.Reader{Cache: cached.Build(), Live: live}
-			key := source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
+			key := source.Key{Namespace: "shop", Kind: v1alpha1.Secret, Name: "db"}
 			_, found, err := reader.ReadState(t.Context(), key, fingerprint.Key{}, tc.recorded)
 			if found != tc.found || (err == nil) != tc.found {
 				t.Errorf("found %v, %v", found, err)

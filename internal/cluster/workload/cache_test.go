@@ -25,11 +25,9 @@ import (
 func TestSlimKeepsTheFieldsThatKICKReads(t *testing.T) {
 	name := corev1.LocalObjectReference{Name: "db"}
 	full := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: "web", Namespace: "shop", UID: "u", Generation: 3, Labels: map[string]string{"app": "web"},
-			ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubectl"}},
-			Annotations:   map[string]string{corev1.LastAppliedConfigAnnotation: "{}", "deployment.kubernetes.io/revision": "2"},
-		},
+		Name: "web", Namespace: "shop", UID: "u", Generation: 3, Labels: map[string]string{"app": "web"},
+		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubectl"}},
+		Annotations:   map[string]string{corev1.LastAppliedConfigAnnotation: "{}", "deployment.kubernetes.io/revision": "2"},
 		Spec: appsv1.DeploymentSpec{Paused: true, Template: corev1.PodTemplateSpec{
 			ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{
 				v1alpha1.RestartedAtAnnotation: "now", "checksum/db": strings.Repeat("0f", 32), "example.com/json": `{"a": 1}`,
@@ -48,8 +46,8 @@ func TestSlimKeepsTheFieldsThatKICKReads(t *testing.T) {
 					VolumeMounts: []corev1.VolumeMount{{Name: "v", MountPath: "/v"}, {Name: "tmp", MountPath: "/tmp"}},
 				}},
 				Volumes: []corev1.Volume{
-					{Name: "v", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "tls"}}},
-					{Name: "tmp", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
+					{Name: "v", Secret: &corev1.SecretVolumeSource{SecretName: "tls"}},
+					{Name: "tmp", EmptyDir: &corev1.EmptyDirVolumeSource{}},
 				},
 			},
 		}},
@@ -85,9 +83,9 @@ func cached(t *testing.T, object any) *workload.Workload {
 }
 
 func templateWithSecretKey(secret, key string) corev1.PodTemplateSpec {
-	from := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: key}
+	from := &corev1.SecretKeySelector{Name: secret, Key: key}
 	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "web"}},
+		Labels: map[string]string{"app": "web"},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{
 			{Name: "app", Env: []corev1.EnvVar{{ValueFrom: &corev1.EnvVarSource{SecretKeyRef: from}}}},
 		}},
@@ -96,8 +94,8 @@ func templateWithSecretKey(secret, key string) corev1.PodTemplateSpec {
 
 func consumer(namespace, name, secret string) *appsv1.Deployment {
 	return &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: strings.Clone(namespace), Name: name, Labels: map[string]string{"app": "web"}},
-		Spec:       appsv1.DeploymentSpec{Template: templateWithSecretKey(secret, "password")},
+		Namespace: strings.Clone(namespace), Name: name, Labels: map[string]string{"app": "web"},
+		Spec: appsv1.DeploymentSpec{Template: templateWithSecretKey(secret, "password")},
 	}
 }
 

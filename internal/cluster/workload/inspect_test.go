@@ -21,13 +21,12 @@ func TestReplicaSetsAreListedOnlyIfNamesDoNotShowTheOwner(t *testing.T) {
 		return []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: kind, Name: name, UID: types.UID(uid), Controller: new(true)}}
 	}
 	deployment := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"},
-		Spec:       appsv1.DeploymentSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}},
+		Namespace: "shop", Name: "web", UID: "web",
+		Spec: appsv1.DeploymentSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}},
 	}
-	adopted := &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{
+	adopted := &appsv1.ReplicaSet{
 		Namespace: "shop", Name: "adopted", UID: "adopted", Labels: map[string]string{"app": "web"},
-		OwnerReferences: controlledBy("Deployment", "web", "web"),
-	}}
+		OwnerReferences: controlledBy("Deployment", "web", "web")}
 	for name, tc := range map[string]struct {
 		owners      []metav1.OwnerReference
 		owned, list int
@@ -39,9 +38,8 @@ func TestReplicaSetsAreListedOnlyIfNamesDoNotShowTheOwner(t *testing.T) {
 		"of nobody":                              {nil, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-				Namespace: "shop", Name: "pod", OwnerReferences: tc.owners, Labels: map[string]string{"app": "web", "pod-template-hash": "7d4b"},
-			}}
+			pod := &corev1.Pod{
+				Namespace: "shop", Name: "pod", OwnerReferences: tc.owners, Labels: map[string]string{"app": "web", "pod-template-hash": "7d4b"}}
 			lists := 0
 			live := interceptor.NewClient(
 				fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(adopted, pod).Build(),
@@ -67,13 +65,12 @@ func TestReplicaSetsAreListedOnlyIfNamesDoNotShowTheOwner(t *testing.T) {
 func TestNoRevisionUntilTheGenerationIsObserved(t *testing.T) {
 	for observed, want := range map[int64]bool{1: false, 2: true} {
 		set := &appsv1.StatefulSet{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db", UID: "db", Generation: 2},
-			Spec:       appsv1.StatefulSetSpec{Selector: &metav1.LabelSelector{}},
-			Status:     appsv1.StatefulSetStatus{ObservedGeneration: observed, UpdateRevision: "db-1"},
+			Namespace: "shop", Name: "db", UID: "db", Generation: 2,
+			Spec:   appsv1.StatefulSetSpec{Selector: &metav1.LabelSelector{}},
+			Status: appsv1.StatefulSetStatus{ObservedGeneration: observed, UpdateRevision: "db-1"},
 		}
-		revision := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{
-			Namespace: "shop", Name: "db-1", OwnerReferences: []metav1.OwnerReference{{UID: "db", Controller: new(true)}},
-		}}
+		revision := &appsv1.ControllerRevision{
+			Namespace: "shop", Name: "db-1", OwnerReferences: []metav1.OwnerReference{{UID: "db", Controller: new(true)}}}
 		live := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(revision).Build()
 		got, err := (&workload.Client{Live: live}).Inspect(cached(t, set)).Revision(t.Context())
 		if err != nil || (got != nil) != want {

@@ -23,8 +23,8 @@ import (
 func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 	node := func(name string, status corev1.ConditionStatus) *corev1.Node {
 		return &corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.Unix(1000, 0)},
-			Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: status}}},
+			Name: name, CreationTimestamp: metav1.Unix(1000, 0),
+			Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: status}}},
 		}
 	}
 	for name, tc := range map[string]struct {

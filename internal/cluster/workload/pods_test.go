@@ -32,7 +32,7 @@ func (p *pagedPods) List(_ context.Context, list client.ObjectList, options ...c
 	}
 	first, _ := strconv.Atoi(wanted.Continue)
 	end := min(first+cmp.Or(int(wanted.Limit), p.pods), p.pods)
-	pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{{UID: "agent", Controller: new(true)}}}}
+	pod := corev1.Pod{OwnerReferences: []metav1.OwnerReference{{UID: "agent", Controller: new(true)}}}
 	page := list.(*corev1.PodList)
 	page.Items = slices.Repeat([]corev1.Pod{pod}, end-first)
 	if end < p.pods {
@@ -42,7 +42,7 @@ func (p *pagedPods) List(_ context.Context, list client.ObjectList, options ...c
 }
 
 func TestAListOfPodsIsWholeOrFails(t *testing.T) {
-	agent, _ := workload.Of(&appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{UID: "agent"}})
+	agent, _ := workload.Of(&appsv1.DaemonSet{UID: "agent"})
 	for name, count := range map[string]func(*workload.Inspection) (int, error){
 		"of the workload": func(i *workload.Inspection) (int, error) {
 			err := i.ListPods(t.Context())

@@ -39,7 +39,7 @@ func TestAnOutdatedCachedWorkloadIsStampedIfNoCheckedFieldChanged(t *testing.T) 
 		t.Run(name, func(t *testing.T) {
 			labels := map[string]string{"app": "web"}
 			object := &appsv1.Deployment{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1", Generation: 3, Labels: labels},
+				Namespace: "shop", Name: "web", UID: "1", Generation: 3, Labels: labels,
 				Spec: appsv1.DeploymentSpec{
 					Selector: &metav1.LabelSelector{MatchLabels: labels},
 					Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{
@@ -87,7 +87,7 @@ func TestAnOutdatedCachedWorkloadIsStampedIfNoCheckedFieldChanged(t *testing.T) 
 func TestStampRecordsTheValueThatItOverwrites(t *testing.T) {
 	const own = "2026-08-06T12:00:00.5Z"
 	for current, recorded := range map[string]bool{"2020-01-01T00:00:00Z": true, "2020-01-01T00:00:00.5Z": false} {
-		object := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1", Generation: 3}}
+		object := &appsv1.Deployment{Namespace: "shop", Name: "web", UID: "1", Generation: 3}
 		object.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: current}
 		server := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(object).Build()
 		key := []byte("key")

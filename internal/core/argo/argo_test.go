@@ -33,7 +33,7 @@ func rolloutOf(t *testing.T, changed string, sets ...int32) *argo.Rollout {
 	}
 	for i, pods := range sets {
 		hash := string(rune('a' + i))
-		set := appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "web-" + hash, Labels: labels.Set{argo.HashLabel: hash}}}
+		set := appsv1.ReplicaSet{Name: "web-" + hash, Labels: labels.Set{argo.HashLabel: hash}}
 		set.Spec.Replicas = &pods
 		set.Status.Replicas = pods
 		set.Status.AvailableReplicas = pods
@@ -47,8 +47,8 @@ func rolloutOf(t *testing.T, changed string, sets ...int32) *argo.Rollout {
 // podsOf makes a Pod of each letter: o is from before noon and n from noon; a capital is not ready, and x is old and shuts down.
 func podsOf(letters string) (pods []rollout.Pod) {
 	for i, letter := range letters {
-		pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("web-", i), Labels: labels.Set{"app": "web"}}}
-		pod.CreationTimestamp = metav1.NewTime(noon)
+		pod := corev1.Pod{Name: fmt.Sprint("web-", i), Labels: labels.Set{"app": "web"},
+			CreationTimestamp: metav1.NewTime(noon)}
 		if !strings.ContainsRune("nN", letter) {
 			pod.CreationTimestamp = metav1.NewTime(noon.Add(-time.Second))
 		}

@@ -14,7 +14,7 @@ import (
 
 func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	tls := sourceref.Reference{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "tls"}, Readers: []sourceref.Reader{{Container: "app"}}}
+	tls := sourceref.Reference{Kind: v1alpha1.Secret, Name: "tls", Readers: []sourceref.Reader{{Container: "app"}}}
 	all, _ := policy.Parse(&v1alpha1.KickPolicy{})
 	const late = 700 * time.Millisecond
 	certificates := []sourcerecord.Certificate{
@@ -34,11 +34,11 @@ func TestStalePodUsesCertificateFromBeforeRenewal(t *testing.T) {
 	} {
 		facts := Facts{
 			Policy: policy.Effective{Policies: []policy.Policy{all}}, References: []sourceref.Reference{tls},
-			Rollout:  rollout.State{Complete: true, Replicas: 1},
-			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{{Name: "web-1", ScheduledAt: tc.scheduled, SourceRefs: []sourceref.Reference{tls}}}},
-		}
-		facts.Changes = freshness.Changes{tls.Source: tc.changed}
-		facts.Renewals = map[sourceref.Source][]sourcerecord.Certificate{tls.Source: certificates}
+			Rollout: rollout.State{Complete: true, Replicas: 1},
+			Pods:    []freshness.Pod{{Name: "web-1", ScheduledAt: tc.scheduled, SourceRefs: []sourceref.Reference{tls}}},
+
+			Changes:  freshness.Changes{tls.Source: tc.changed},
+			Renewals: map[sourceref.Source][]sourcerecord.Certificate{tls.Source: certificates}}
 		got := Of(&v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}, &facts, noon.Add(time.Hour))
 		want := certificates[tc.uses].ExpiresAt
 		renews := tc.uses < len(certificates)-1

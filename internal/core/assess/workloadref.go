@@ -115,7 +115,7 @@ func staleReferencedPods(in *input) []string {
 	changes := maps.Clone(in.RequiredChanges)
 	maps.DeleteFunc(changes, func(source sourceref.Source, _ time.Time) bool { return source.Kind == v1alpha1.Manual })
 	evidence := freshness.Evidence{
-		Snapshot: freshness.Snapshot{Pods: pods}, Creations: in.facts.Creations, SameContentPeriods: in.facts.SameContentPeriods,
+		Pods: pods, Creations: in.facts.Creations, SameContentPeriods: in.facts.SameContentPeriods,
 	}
 	return stalePodNames(freshness.Check(evidence, changes).Of(changes))
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func peer(name string, state State, replicas int32) Peer {
-	return Peer{ID: ID{Kind: "Deployment", Name: name}, State: state, Surges: true, Replicas: replicas}
+	return Peer{Kind: "Deployment", Name: name, State: state, Surges: true, Replicas: replicas}
 }
 
 func (p Peer) withCanaryLabel() Peer { p.HasCanaryLabel = true; return p }
@@ -60,8 +60,8 @@ func TestTheCanaryOfOneChangeWaitsForTheCanaryOfAnother(t *testing.T) {
 	self := peer("self", AboutToRestart, 3)
 	ca := sourceref.Source{Kind: "Secret", Name: "ca"}
 	assignment := Assign(self.ID, []Group{
-		{Change: Change{Source: sourceref.Source{Kind: "Secret", Name: "db"}}, Peers: []Peer{self, peer("big", AboutToRestart, 9)}, Required: 1},
-		{Change: Change{Source: ca}, Peers: []Peer{self, peer("small", Failed, 1)}, Required: 1},
+		{Source: sourceref.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", AboutToRestart, 9)}, Required: 1},
+		{Source: ca, Peers: []Peer{self, peer("small", Failed, 1)}, Required: 1},
 	})
 	if !assignment.Failed() || assignment.Named()[0].AwaitedFor.Source != ca || len(assignment.Roles) != 1 || assignment.Roles[0].Waiting != 1 {
 		t.Errorf("the assignment is %+v", assignment)

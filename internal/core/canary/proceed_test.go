@@ -10,7 +10,7 @@ import (
 
 func TestWhichCanariesAProceedOnAFollowerSkips(t *testing.T) {
 	peer := func(name string, state State, second int64) Peer {
-		return Peer{ID: ID{Name: name}, State: state, RestartedAt: time.Unix(second, 0)}
+		return Peer{Name: name, State: state, RestartedAt: time.Unix(second, 0)}
 	}
 	ofKey := peer("other", Failed, 10)
 	ofKey.AwaitedFor.Source.Name = "key"

@@ -25,7 +25,7 @@ func drawConsumers(t *rapid.T) SourceConsumers {
 	shared := SourceConsumers{Keys: sourcerecord.Keys{{Name: "a", ChangedAt: sharedChangeAt}, {Name: "b", ChangedAt: minute(1)}}}
 	for i := range rapid.IntRange(2, 8).Draw(t, "consumers") {
 		c := Consumer{
-			ID: ID{Kind: v1alpha1.Deployment, Name: fmt.Sprint("web", i)}, HasCanaryLabel: sometimes("label") && sometimes("rarely"),
+			Kind: v1alpha1.Deployment, Name: fmt.Sprint("web", i), HasCanaryLabel: sometimes("label") && sometimes("rarely"),
 			Policy:    policy.Effective{Policies: []policy.Policy{{Canaries: rapid.IntRange(1, 2).Draw(t, "canaries")}}},
 			Reference: sourceref.Reference{Keys: []string{rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key")}}, ChangedAt: sharedChangeAt,
 			Rollout: rollout.State{Replicas: rapid.Int32Range(0, 3).Draw(t, "replicas"), Available: !sometimes("down")},

@@ -222,7 +222,7 @@ func TestAShortValueIsRefusedWithoutBeingShown(t *testing.T) {
 
 func TestLiteralsInAPod(t *testing.T) {
 	const value = "correct-horse"
-	probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{"mysql", "-p" + value}}}}
+	probe := &corev1.Probe{Exec: &corev1.ExecAction{Command: []string{"mysql", "-p" + value}}}
 	got := mustSearch(t, value).LiteralsIn(&corev1.PodSpec{
 		InitContainers: []corev1.Container{{Name: "migrate", Args: []string{"--password=" + value}}},
 		Containers: []corev1.Container{

@@ -22,12 +22,12 @@ func at(seconds int) time.Time { return time.Date(2026, 8, 6, 8, 0, seconds, 0, 
 
 // pod mounts the class in each of the volumes. The times at which it was scheduled and its container started are in seconds.
 func pod(name string, scheduled, started int, volumes ...string) corev1.Pod {
-	p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(at(scheduled))}}
+	p := corev1.Pod{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(at(scheduled))}
 	p.Spec.NodeName = "node"
 	p.Spec.Containers = []corev1.Container{{Name: "app"}}
 	for _, volume := range append(volumes, "secrets") {
 		source := &corev1.CSIVolumeSource{VolumeAttributes: map[string]string{"secretProviderClass": vault.Name}}
-		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{CSI: source}})
+		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: volume, CSI: source})
 		p.Spec.Containers[0].VolumeMounts = append(p.Spec.Containers[0].VolumeMounts, corev1.VolumeMount{Name: volume})
 	}
 	running := &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(at(started))}
@@ -82,7 +82,7 @@ func cause(second int) []v1alpha1.SourceChange {
 // stalePods names the Pods that package freshness finds without the change, including terminating Pods.
 func stalePods(result csi.Result, mounts []csi.Mount) (names []string) {
 	for _, mount := range mounts {
-		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: result.AddAsSource([]freshness.Pod{mount.Pod}, mounts)}, AcceptsSameSecond: true}
+		one := freshness.Evidence{Pods: result.AddAsSource([]freshness.Pod{mount.Pod}, mounts), AcceptsSameSecond: true}
 		changes := freshness.Changes{vault: result.ChangedAt}
 		if results := freshness.Check(one, changes).Of(changes); len(results.NotInPods())+len(results.Terminating()) > 0 {
 			names = append(names, mount.Name)

@@ -36,7 +36,7 @@ func evidence(change ...func(*freshness.Evidence)) freshness.Evidence {
 	e := freshness.Evidence{
 		CreatedAt:   at(0),
 		RolloutDone: true,
-		Snapshot:    freshness.Snapshot{Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(10)}},
+		Revision:    &rollout.Revision{Name: "web-1", CreatedAt: at(10)},
 	}
 	for _, c := range change {
 		c(&e)

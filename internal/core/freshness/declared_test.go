@@ -57,8 +57,8 @@ func TestASourceCreatedInTheSameSecondAsAPodMayBeNewer(t *testing.T) {
 		"it is declared and one does without": {db, true, true, podRequiringSource().running("log", 20).scheduled(20, ownsTimestamp), freshness.ScheduledBeforeChange},
 	} {
 		pod, _ := freshness.PodOf(tc.pod.Pod)
-		known := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{tc.source: {Source: true, Observed: tc.observed}}}
-		known.Pods = []freshness.Pod{pod}
+		known := freshness.Evidence{Creations: map[sourceref.Source]*sourcerecord.Creation{tc.source: {Source: true, Observed: tc.observed}},
+			Pods: []freshness.Pod{pod}}
 		if tc.declared {
 			known.Pods = freshness.WithDeclaredSources(known.Pods, sourceref.WithAnnotated(nil, sourceref.Declared, tc.source))
 		}

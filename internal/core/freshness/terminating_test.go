@@ -57,7 +57,7 @@ func TestATerminatingPodIsReportedWhileItMayBeStale(t *testing.T) {
 func TestPodOfATerminatingPodHasTheEndOfItsGracePeriod(t *testing.T) {
 	end := metav1.NewTime(at(60))
 	got, runs := freshness.PodOf(&corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "web-1-a", DeletionTimestamp: &end, DeletionGracePeriodSeconds: new(int64(30))},
+		Name: "web-1-a", DeletionTimestamp: &end, DeletionGracePeriodSeconds: new(int64(30)),
 	})
 	if !runs || !got.GracePeriodEnd.Equal(at(60)) || !got.GracePeriodStart.Equal(at(30)) {
 		t.Errorf("runs %v, evidence %+v", runs, got)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gate"
@@ -24,8 +23,8 @@ func deny(cron string) v1alpha1.Window {
 
 func policyOf(name string, suspend bool, windows ...v1alpha1.Window) policy.Policy {
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       v1alpha1.KickPolicySpec{Suspend: suspend, Schedule: v1alpha1.Schedule{Windows: windows}},
+		Name: name,
+		Spec: v1alpha1.KickPolicySpec{Suspend: suspend, Schedule: v1alpha1.Schedule{Windows: windows}},
 	})
 	return parsed
 }

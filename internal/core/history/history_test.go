@@ -13,7 +13,7 @@ import (
 
 func TestARepeatedTransitionLeavesTheRecordOfAWorkloadWithoutReplicasAlone(t *testing.T) {
 	apply := func(before *v1alpha1.KickRequestStatus) *v1alpha1.KickRequestStatus {
-		removed := &assess.Assessment{State: assess.State{Stamp: assess.Removed, RolloutDone: true}}
+		removed := &assess.Assessment{Stamp: assess.Removed, RolloutDone: true}
 		after := before.DeepCopy()
 		Transition{Before: before, Assessment: removed}.Apply(after)
 		return after
@@ -41,7 +41,7 @@ func TestPastRestartsAreWhatAFurtherRestartRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			before.Phase = v1alpha1.PhaseWaitingForGate
-			rolledOut := &assess.Assessment{State: assess.State{Stamp: assess.OnTemplate, RolloutDone: true}}
+			rolledOut := &assess.Assessment{Stamp: assess.OnTemplate, RolloutDone: true}
 			transition := Transition{Before: &before, Assessment: rolledOut, Rollout: rollout.State{Replicas: 1}, Restarts: true, Now: now}
 			past := transition.PastRestarts()
 			after := before.DeepCopy()

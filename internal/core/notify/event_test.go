@@ -23,8 +23,8 @@ func request(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequest {
 		conditions[i].LastTransitionTime = metav1.NewTime(opened)
 	}
 	r := &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", UID: "u1"},
-		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
+		Namespace: "shop", Name: "deployment-web", UID: "u1",
+		Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
 		Status: v1alpha1.KickRequestStatus{
 			Phase:      phase,
 			Conditions: conditions,

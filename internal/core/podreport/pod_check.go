@@ -67,8 +67,8 @@ func (c PodCheck) compare(reference sourceref.Reference) PodUse {
 	if checked && !later && !narrowed {
 		return c.withChange(use, c.OfWorkload)
 	}
-	evidence := freshness.Evidence{Creations: observed.Creations, SameContentPeriods: observed.SameContentPeriods}
-	evidence.Pods = []freshness.Pod{*use.Pod}
+	evidence := freshness.Evidence{Creations: observed.Creations, SameContentPeriods: observed.SameContentPeriods,
+		Pods: []freshness.Pod{*use.Pod}}
 	own := freshness.Check(evidence, changes).Of(changes)[0]
 	use.Trusted = use.Trusted && !later
 	use.Stale = own.StalePods()[use.Pod.Name]

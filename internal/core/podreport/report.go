@@ -113,7 +113,7 @@ func (r Report) StaleForOtherKeys(source sourceref.Source, changedAt time.Time) 
 	})
 	// The workload's own evidence, such as a revert, is about the keys of the template.
 	changes := freshness.Changes{source: changedAt}
-	result := freshness.Check(freshness.Evidence{Snapshot: freshness.Snapshot{Pods: pods}}, changes).Of(changes)[0]
+	result := freshness.Check(freshness.Evidence{Pods: pods}, changes).Of(changes)[0]
 	return !result.InPods || len(result.Terminating) > 0
 }
 

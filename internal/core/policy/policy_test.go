@@ -25,8 +25,8 @@ func requirement(key string, operator metav1.LabelSelectorOperator, values ...st
 
 func policyOf(name string, workloads metav1.LabelSelector, change ...func(*v1alpha1.KickPolicy)) *v1alpha1.KickPolicy {
 	p := &v1alpha1.KickPolicy{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       v1alpha1.KickPolicySpec{Discovery: v1alpha1.Discovery{WorkloadSelector: workloads}},
+		Name: name,
+		Spec: v1alpha1.KickPolicySpec{Discovery: v1alpha1.Discovery{WorkloadSelector: workloads}},
 	}
 	for _, c := range change {
 		c(p)

@@ -29,7 +29,7 @@ func includedSources(own, pod annotations, policies ...policy.Policy) string {
 		secretOf("usual", sourceref.Template, annotations{reloader.Ignore: "true", reloader.Match: "true"}),
 		secretOf("marked", sourceref.Template, annotations{"x.io/match": "true"}),
 		secretOf("hidden", sourceref.Template, annotations{"x.io/ignore": "true"}),
-		{Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}},
+		{Kind: v1alpha1.ConfigMap, Name: "settings"},
 	} {
 		if effective.IncludesSource(source) {
 			names = append(names, source.Name)

@@ -30,7 +30,7 @@ func annotated(own annotations) policy.Workload {
 }
 
 func secretOf(name string, origin sourceref.Origin, own annotations) policy.Source {
-	return policy.Source{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}, Origin: origin, Annotations: own}
+	return policy.Source{Kind: v1alpha1.Secret, Name: name, Origin: origin, Annotations: own}
 }
 
 func TestHonorFollowsExactlyWhatTheAnnotationsName(t *testing.T) {
@@ -38,7 +38,7 @@ func TestHonorFollowsExactlyWhatTheAnnotationsName(t *testing.T) {
 		secretOf("db", sourceref.Template, nil), secretOf("marked", sourceref.Template, annotations{reloader.Match: "true"}),
 		secretOf("ignored", sourceref.Template, annotations{reloader.Ignore: "true"}),
 		secretOf("far", sourceref.OtherTool, annotations{reloader.Match: "true"}), secretOf("declared", sourceref.Declared, nil),
-		{Source: sourceref.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}},
+		{Kind: v1alpha1.ConfigMap, Name: "settings"},
 	}
 	for _, tc := range []struct {
 		own, pod annotations

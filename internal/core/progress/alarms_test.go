@@ -26,7 +26,7 @@ func TestANewPodMayExitOnItsWayToBecomingReadyOnceAnotherIsReady(t *testing.T) {
 		if tc.wasReady {
 			pod.NotReadySince = noon
 		}
-		other := freshness.Pod{ScheduledAt: ago(time.Hour), Health: freshness.Health{StableSince: ago(time.Hour - tc.otherTook)}}
+		other := freshness.Pod{ScheduledAt: ago(time.Hour), StableSince: ago(time.Hour - tc.otherTook)}
 		other.Origin.Controller = tc.otherRevision
 		if got := newRollout(other, pod).Readiness(Restart{}).Crashing(); got != tc.alarm {
 			t.Errorf("%s: got %t", name, got)

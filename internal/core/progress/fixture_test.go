@@ -17,8 +17,8 @@ func ago(d time.Duration) time.Time { return noon.Add(-d) }
 // newRollout is the rollout of the revision web-2 at noon. The revision is an hour old, and one of three Pods is replaced.
 func newRollout(pods ...freshness.Pod) *Rollout {
 	return &Rollout{
-		State:    rollout.State{Replicas: 3, Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2}},
-		Snapshot: freshness.Snapshot{Pods: pods, Revision: &rollout.Revision{Name: "web-2", CreatedAt: ago(time.Hour)}},
+		State: rollout.State{Replicas: 3, Progress: rollout.Progress{Updated: 1, Available: 1, Remaining: 2}},
+		Pods:  pods, Revision: &rollout.Revision{Name: "web-2", CreatedAt: ago(time.Hour)},
 		Deadline: deadline, Now: noon,
 	}
 }

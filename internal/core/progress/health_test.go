@@ -12,7 +12,7 @@ import (
 )
 
 func TestHealthRecordsThePodsThatAreDownBeforeARestart(t *testing.T) {
-	pods := []freshness.Pod{{StableIdentity: "db-0"}, {StableIdentity: "db-1", NotReady: true, Health: freshness.Health{Failing: true}}}
+	pods := []freshness.Pod{{StableIdentity: "db-0"}, {StableIdentity: "db-1", NotReady: true, Failing: true}}
 	for name, tc := range map[string]struct {
 		state rollout.State
 		want  *v1alpha1.Health

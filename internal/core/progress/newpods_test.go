@@ -24,7 +24,7 @@ func TestAChangeMayFixOnlyNewPodsThatHaveRunAndFail(t *testing.T) {
 		"the application starts late": {revision: "web-2", health: runningFor(time.Minute), othersTook: 2 * time.Minute, recheckAfter: fixRecheckInterval},
 	} {
 		pod := notReadyPod("web-a", tc.revision, tc.health)
-		r := newRollout(pod, freshness.Pod{Health: freshness.Health{ReadyAfter: tc.othersTook}})
+		r := newRollout(pod, freshness.Pod{ReadyAfter: tc.othersTook})
 		var wantRecheck time.Time
 		if tc.recheckAfter > 0 {
 			wantRecheck = noon.Add(tc.recheckAfter)

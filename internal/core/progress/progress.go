@@ -108,7 +108,7 @@ func (r *Rollout) NotBegun(record *v1alpha1.Progress) bool {
 // check compares the rollout with the stored record. It calls estimateLastProgress if that record is not of the current revision. A rollout
 // without a revision makes no progress, and without a record it has made none since dueAt.
 func (r *Rollout) check(stored *v1alpha1.Progress, dueAt time.Time, estimateLastProgress func() time.Time) Result {
-	result := Result{Update: Update{Record: stored, Tracked: true}}
+	result := Result{Record: stored, Tracked: true}
 	counts := r.State.Progress
 	sameRevision := stored != nil && r.Revision != nil && stored.Revision == r.Revision.Name
 	switch {

@@ -97,7 +97,7 @@ func TestARolloutIsStuckOnlyAfterAWholeDeadlineWithoutProgress(t *testing.T) {
 				advanced(r)
 				r.ProgressedAt = ago(20 * time.Second)
 				r.State.ProgressFromPods = true
-				r.Pods = []freshness.Pod{{CreatedAt: ago(time.Minute), Health: freshness.Health{StableSince: ago(5 * time.Second)}}}
+				r.Pods = []freshness.Pod{{CreatedAt: ago(time.Minute), StableSince: ago(5 * time.Second)}}
 			},
 			want: outcome{LastStep: 5 * time.Second, RecheckIn: 55 * time.Second},
 		},

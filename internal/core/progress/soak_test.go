@@ -12,7 +12,7 @@ import (
 func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 	const length = 59 * time.Second // With the second that timestamps lack, a minute.
 	stableFor := func(d time.Duration) freshness.Pod {
-		return freshness.Pod{Name: fmt.Sprint("web-", d), CreatedAt: ago(d), Health: freshness.Health{StableSince: ago(d)}}
+		return freshness.Pod{Name: fmt.Sprint("web-", d), CreatedAt: ago(d), StableSince: ago(d)}
 	}
 	crashed := notReadyPod("web-b", "web-2", freshness.Health{Restarted: true})
 	crashed.CreatedAt = noon
@@ -45,15 +45,15 @@ func TestTheSoakCountsFromTheLastPodThatBecameStable(t *testing.T) {
 }
 
 func TestAPodThatHasLastedSinceItsContainerRestartedIsNotNamed(t *testing.T) {
-	recovered := freshness.Pod{Name: "web-a", Health: freshness.Health{Restarted: true, StableSince: ago(time.Hour)}}
-	replacement := freshness.Pod{Name: "web-b", CreatedAt: noon, Health: freshness.Health{StableSince: noon}}
+	recovered := freshness.Pod{Name: "web-a", Restarted: true, StableSince: ago(time.Hour)}
+	replacement := freshness.Pod{Name: "web-b", CreatedAt: noon, StableSince: noon}
 	if got := soakOf(time.Minute, Restart{}, recovered, replacement); !got.Pending() || got.RestartedPod != "" {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestAListFromBeforeTheEndOfTheSoakDoesNotEndIt(t *testing.T) {
-	r := newRollout(freshness.Pod{Name: "web-a", Health: freshness.Health{StableSince: ago(70 * time.Second)}})
+	r := newRollout(freshness.Pod{Name: "web-a", StableSince: ago(70 * time.Second)})
 	r.State.Replicas = 1
 	for listTook, pending := range map[time.Duration]bool{time.Second: false, 20 * time.Second: true} {
 		r.PodsListedAt = ago(listTook)

@@ -10,7 +10,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/podreport"
@@ -27,7 +26,7 @@ func (f *fixture) asArgoRollout(restartAt string, seconds ...float64) *argo.Evic
 	f.pods = nil
 	for _, second := range seconds {
 		f.pods = append(f.pods, freshness.Pod{CreatedAt: at(second), ScheduledAt: at(second)})
-		e.Pods = append(e.Pods, rollout.Pod{PodOrigin: rollout.PodOrigin{CreatedAt: at(second)}, Ready: true})
+		e.Pods = append(e.Pods, rollout.Pod{CreatedAt: at(second), Ready: true})
 	}
 	state := e.Rollout.StateFromPods(e.Pods, f.now)
 	f.facts.Stamp = restartAt
@@ -150,7 +149,7 @@ func TestARestartThatStallsTheControllerIsCancelled(t *testing.T) {
 
 func TestAReferencedDeploymentIsNeitherRestartedNorReportedFresh(t *testing.T) {
 	f := newFixture(t)
-	f.facts.TemplateUser = assess.TemplateUser{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
+	f.facts.TemplateUser = assess.TemplateUser{Kind: v1alpha1.ArgoRollout, Name: "shop"}
 	f.decide()
 	f.advance(10)
 	f.facts.Changes[db] = at(65)
@@ -169,7 +168,7 @@ func TestStalePodsBehindAWorkloadRefNeedUserAction(t *testing.T) {
 	f.facts.Name = "web"
 	f.facts.Rollout.Replicas = 1
 	f.pods[0].Name = "web-1-a"
-	f.facts.TemplateUser = assess.TemplateUser{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
+	f.facts.TemplateUser = assess.TemplateUser{Kind: v1alpha1.ArgoRollout, Name: "shop"}
 	if f.decide(); !strings.Contains(f.status.Ready().Message, "(web-1-a); somebody has to replace those Pods; to see whether") {
 		t.Errorf("got %+v", f.status)
 	}

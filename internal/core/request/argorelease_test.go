@@ -20,8 +20,8 @@ func (f *fixture) pausedRelease(startedAt float64) *argo.Rollout {
 	e := f.asArgoRollout("", 1, 1, 1, 1)
 	e.Rollout.Status = argo.Status{CurrentPodHash: "next", PauseConditions: []struct{}{{}}}
 	e.Rollout.ReplicaSets = append(e.Rollout.ReplicaSets, appsv1.ReplicaSet{
-		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{argo.HashLabel: "next"}, CreationTimestamp: metav1.NewTime(at(startedAt))},
-		Spec:       appsv1.ReplicaSetSpec{Replicas: new(int32)},
+		Labels: map[string]string{argo.HashLabel: "next"}, CreationTimestamp: metav1.NewTime(at(startedAt)),
+		Spec: appsv1.ReplicaSetSpec{Replicas: new(int32)},
 	})
 	return e.Rollout
 }

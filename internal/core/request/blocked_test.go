@@ -19,7 +19,7 @@ import (
 
 // manageBy puts the workload under one policy.
 func (f *fixture) manageBy(spec v1alpha1.KickPolicySpec) {
-	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: spec})
+	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Name: "all", Spec: spec})
 	f.facts.Policy = policy.EffectiveFor([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
 }
 

@@ -20,7 +20,7 @@ func TestStatusIsBounded(t *testing.T) {
 		name := strings.Repeat("n", 200) + string(rune('a'+i%26)) + strings.Repeat("x", i/26)
 		f.facts.Changes[sourceref.Source{Kind: v1alpha1.Secret, Name: name}] = at(60 + float64(i)/1000)
 		f.references = append(f.references, sourceref.Reference{
-			Source: sourceref.Source{Kind: v1alpha1.Secret, Name: name}, Readers: []sourceref.Reader{{Container: "app"}},
+			Kind: v1alpha1.Secret, Name: name, Readers: []sourceref.Reader{{Container: "app"}},
 		})
 	}
 	f.kick()

@@ -32,7 +32,7 @@ type edit func(*look)
 
 func snapshotOf(goal Goal, edits ...edit) (snapshot Snapshot) {
 	l := look{
-		Scan: Scan{Complete: true},
+		Complete: true,
 		source: Source{
 			Key: Key{Namespace: "shop", Source: db}, Timestamps: Timestamps{Present: true, Created: at(0)},
 			Values: Values{Keys: []string{"password"}},

@@ -28,7 +28,7 @@ type Workload struct {
 
 // CheckWorkload applies the rules for rollbacks, removals, availability and crashes.
 func CheckWorkload(memory Memory, w Workload, now time.Time) (Findings, Memory) {
-	c := check{Decision: Decision{Memory: memory.clone()}}
+	c := check{Memory: memory.clone()}
 	c.Memory.firstAwaited = w.Awaited.Changes.Merge(nil)
 	maps.Copy(c.Memory.firstAwaited, memory.firstAwaited)
 	for _, source := range w.Overtaken {

@@ -14,12 +14,10 @@ import (
 // podOnNode returns a ready Pod of a DaemonSet with the revision log-2, and applies the changes.
 func podOnNode(node string, changes ...func(*corev1.Pod)) corev1.Pod {
 	pod := corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: "log-" + node, CreationTimestamp: metav1.NewTime(noon), Labels: map[string]string{"controller-revision-hash": "2"},
-			OwnerReferences: []metav1.OwnerReference{{Kind: "DaemonSet", Name: "log", Controller: new(true)}},
-		},
-		Spec:   corev1.PodSpec{NodeName: node},
-		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
+		Name: "log-" + node, CreationTimestamp: metav1.NewTime(noon), Labels: map[string]string{"controller-revision-hash": "2"},
+		OwnerReferences: []metav1.OwnerReference{{Kind: "DaemonSet", Name: "log", Controller: new(true)}},
+		Spec:            corev1.PodSpec{NodeName: node},
+		Status:          corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
 	}
 	for _, change := range changes {
 		change(&pod)
@@ -68,7 +66,7 @@ func TestStableIdentity(t *testing.T) {
 			t.Errorf("a Pod of a %s: got %q, want %q", controller, got, want)
 		}
 	}
-	if got := rollout.StableIdentity(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "bare"}}); got != "" {
+	if got := rollout.StableIdentity(&corev1.Pod{Name: "bare"}); got != "" {
 		t.Errorf("a Pod without a controller: got %q", got)
 	}
 }

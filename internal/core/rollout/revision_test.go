@@ -18,7 +18,7 @@ func ownedBy(owner metav1.Object, kind string) []metav1.OwnerReference {
 // podTemplate is a Pod template of an image.
 func podTemplate(image string, labels map[string]string) corev1.PodTemplateSpec {
 	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}},
+		Labels: labels, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}},
 	}
 }
 
@@ -27,11 +27,9 @@ func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
 	set := func(name, number, image string, owner metav1.Object) appsv1.ReplicaSet {
 		hashed := map[string]string{"app": "web", "pod-template-hash": name}
 		return appsv1.ReplicaSet{
-			ObjectMeta: metav1.ObjectMeta{
-				Name: name, CreationTimestamp: metav1.NewTime(created), OwnerReferences: ownedBy(owner, "Deployment"),
-				Annotations: map[string]string{"deployment.kubernetes.io/revision": number},
-			},
-			Spec: appsv1.ReplicaSetSpec{Template: podTemplate(image, hashed)},
+			Name: name, CreationTimestamp: metav1.NewTime(created), OwnerReferences: ownedBy(owner, "Deployment"),
+			Annotations: map[string]string{"deployment.kubernetes.io/revision": number},
+			Spec:        appsv1.ReplicaSetSpec{Template: podTemplate(image, hashed)},
 		}
 	}
 	otherOwner := deployment(func(o *appsv1.Deployment) { o.UID = "other" })
@@ -114,8 +112,8 @@ func TestStatefulSetAndDaemonSetRevisions(t *testing.T) {
 	daemons := daemonSet(func(*appsv1.DaemonSet) {})
 	revision := func(name string, number int64, owner metav1.Object) appsv1.ControllerRevision {
 		return appsv1.ControllerRevision{
-			ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(created), OwnerReferences: ownedBy(owner, "X")},
-			Revision:   number,
+			Name: name, CreationTimestamp: metav1.NewTime(created), OwnerReferences: ownedBy(owner, "X"),
+			Revision: number,
 		}
 	}
 	revisions := []appsv1.ControllerRevision{

@@ -6,7 +6,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -33,12 +32,11 @@ func TestVolumeDeadlockWarning(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: new(test.replicas), Strategy: test.strategy}}
-			w.Spec.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{
-				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"},
-			}}}
+			w.Spec.Template.Spec.Volumes = []corev1.Volume{{
+				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}
 			claim := corev1.PersistentVolumeClaim{
-				ObjectMeta: metav1.ObjectMeta{Name: "data"},
-				Spec:       corev1.PersistentVolumeClaimSpec{AccessModes: []corev1.PersistentVolumeAccessMode{test.mode}},
+				Name: "data",
+				Spec: corev1.PersistentVolumeClaimSpec{AccessModes: []corev1.PersistentVolumeAccessMode{test.mode}},
 			}
 			got := rollout.VolumeDeadlockWarning(w, []corev1.PersistentVolumeClaim{claim})
 			if warned := strings.Contains(got, "data is "+string(test.mode)); warned != test.warned {

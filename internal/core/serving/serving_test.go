@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/serving"
 )
 
@@ -23,8 +22,8 @@ type edit = func(*corev1.Pod)
 // pod is created some seconds ago, and waits for its container.
 func pod(age int, edits ...edit) freshness.Pod {
 	p := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{CreationTimestamp: ago(age)},
-		Spec:       corev1.PodSpec{NodeName: "a", Containers: []corev1.Container{{Name: "app"}}},
+		CreationTimestamp: ago(age),
+		Spec:              corev1.PodSpec{NodeName: "a", Containers: []corev1.Container{{Name: "app"}}},
 		Status: corev1.PodStatus{
 			Conditions:        []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse, LastTransitionTime: ago(age)}},
 			ContainerStatuses: []corev1.ContainerStatus{{Name: "app"}},
@@ -90,11 +89,11 @@ func TestLevel(t *testing.T) {
 	initCrashed := func(p *corev1.Pod) {
 		p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "init", RestartCount: 2}}
 	}
-	one := serving.Workload{State: rollout.State{Replicas: 1}, StatusAt: ago(3600).Time}
+	one := serving.Workload{Replicas: 1, StatusAt: ago(3600).Time}
 	justScaled := serving.Workload{State: one.State, StatusAt: ago(1).Time}
-	refused := serving.Workload{State: rollout.State{Replicas: 1, PodsRefused: true}}
-	slowlyAvailable := serving.Workload{State: rollout.State{Replicas: 1, MinReadySeconds: 900}}
-	blueGreen := serving.Workload{State: rollout.State{Replicas: 1, ActiveReplicaSet: "blue"}}
+	refused := serving.Workload{Replicas: 1, PodsRefused: true}
+	slowlyAvailable := serving.Workload{Replicas: 1, MinReadySeconds: 900}
+	blueGreen := serving.Workload{Replicas: 1, ActiveReplicaSet: "blue"}
 	crashing := []edit{crashedAfter(40), waiting("CrashLoopBackOff")}
 	type pods = []freshness.Pod
 	twoSets := func(healthy, broken string) pods {

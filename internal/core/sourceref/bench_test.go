@@ -13,9 +13,8 @@ func BenchmarkExtractOfTwentyContainers(b *testing.B) {
 	spec := &corev1.PodSpec{}
 	for i := range 20 {
 		name := fmt.Sprintf("app-%d", i)
-		spec.Volumes = append(spec.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
-			Secret: &corev1.SecretVolumeSource{SecretName: name},
-		}})
+		spec.Volumes = append(spec.Volumes, corev1.Volume{Name: name,
+			Secret: &corev1.SecretVolumeSource{SecretName: name}})
 		spec.Containers = append(spec.Containers, container(name, func(c *corev1.Container) {
 			c.Env = []corev1.EnvVar{secretKey("db"), secretKey(name), {Name: "PLAIN", Value: "value"}}
 			c.EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: named("settings")}}}

@@ -41,7 +41,7 @@ func secretVolume(volume corev1.SecretVolumeSource, subPaths ...string) corev1.P
 	}
 	return corev1.PodSpec{
 		Containers: []corev1.Container{app},
-		Volumes:    []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{Secret: &volume}}},
+		Volumes:    []corev1.Volume{{Name: "v", Secret: &volume}},
 	}
 }
 

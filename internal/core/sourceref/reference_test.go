@@ -83,17 +83,16 @@ func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
 			spec: corev1.PodSpec{
 				Containers: []corev1.Container{container("a", mounts("s")), container("b", mounts("s", "c"))},
 				Volumes: []corev1.Volume{
-					{Name: "s", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db"}}},
-					{Name: "c", VolumeSource: corev1.VolumeSource{
-						ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: named("cfg")},
-					}},
+					{Name: "s", Secret: &corev1.SecretVolumeSource{SecretName: "db"}},
+					{Name: "c",
+						ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: named("cfg")}},
 				},
 			},
 			want: []sourceref.Reference{ref(configMap("cfg"), volume("b")), ref(secret("db"), volume("a"), volume("b"))},
 		},
 		"a volume that no container mounts": {
 			spec: corev1.PodSpec{Volumes: []corev1.Volume{
-				{Name: "s", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db"}}},
+				{Name: "s", Secret: &corev1.SecretVolumeSource{SecretName: "db"}},
 			}},
 			want: []sourceref.Reference{ref(secret("db"), volume(""))},
 		},
@@ -101,8 +100,8 @@ func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
 			spec: corev1.PodSpec{
 				Containers: []corev1.Container{container("app", mounts("with", "without"))},
 				Volumes: []corev1.Volume{
-					{Name: "with", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db"}}},
-					{Name: "without", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db", Optional: &isTrue}}},
+					{Name: "with", Secret: &corev1.SecretVolumeSource{SecretName: "db"}},
+					{Name: "without", Secret: &corev1.SecretVolumeSource{SecretName: "db", Optional: &isTrue}},
 				},
 			},
 			want: []sourceref.Reference{ref(secret("db"), volume("app"))},
@@ -110,14 +109,14 @@ func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
 		"the sources of a projected volume, without tokens and the downward API": {
 			spec: corev1.PodSpec{
 				Containers: []corev1.Container{container("app", mounts("all"))},
-				Volumes: []corev1.Volume{{Name: "all", VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{
+				Volumes: []corev1.Volume{{Name: "all", Projected: &corev1.ProjectedVolumeSource{
 					Sources: []corev1.VolumeProjection{
 						{Secret: &corev1.SecretProjection{LocalObjectReference: named("db")}},
 						{ConfigMap: &corev1.ConfigMapProjection{LocalObjectReference: named("cfg")}},
 						{ServiceAccountToken: &corev1.ServiceAccountTokenProjection{Path: "token"}},
 						{DownwardAPI: &corev1.DownwardAPIProjection{}},
 					},
-				}}}},
+				}}},
 			},
 			want: []sourceref.Reference{ref(configMap("cfg"), volume("app")), ref(secret("db"), volume("app"))},
 		},
@@ -141,9 +140,9 @@ func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
 		"image pull secrets and driver credentials do not count": {
 			spec: corev1.PodSpec{
 				ImagePullSecrets: []corev1.LocalObjectReference{named("pull")},
-				Volumes: []corev1.Volume{{Name: "d", VolumeSource: corev1.VolumeSource{CSI: &corev1.CSIVolumeSource{
+				Volumes: []corev1.Volume{{Name: "d", CSI: &corev1.CSIVolumeSource{
 					NodePublishSecretRef: &corev1.LocalObjectReference{Name: "driver"},
-				}}}},
+				}}},
 			},
 			want: []sourceref.Reference{},
 		},

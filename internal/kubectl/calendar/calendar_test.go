@@ -9,8 +9,6 @@ import (
 	"time"
 	_ "time/tzdata"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/calendar"
 	"github.com/kick-dev/kick/internal/testing/golden"
@@ -22,7 +20,7 @@ func window(kind v1alpha1.WindowKind, cron, duration, zone string) v1alpha1.Wind
 
 func policyWith(spec v1alpha1.KickPolicySpec, windows ...v1alpha1.Window) *v1alpha1.KickPolicy {
 	spec.Schedule.Windows = windows
-	return &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}, Spec: spec}
+	return &v1alpha1.KickPolicy{Namespace: "shop", Name: "web", Spec: spec}
 }
 
 var cases = map[string]struct {
@@ -35,7 +33,7 @@ var cases = map[string]struct {
 		window(v1alpha1.WindowAllow, "0 22 * * 1-5", "4h30m", "Europe/Berlin"), window(v1alpha1.WindowDeny, "0 0 7 8 *", "24h", "Europe/Berlin")),
 		"2026-08-05T12:20:00Z", 6, nil},
 	"month": {&v1alpha1.KickPolicy{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "payments-reconciliation-of-the-north-american-subsidiary", Name: "nightly-windows-and-the-freezes-of-the-finance-department"},
+		Namespace: "payments-reconciliation-of-the-north-american-subsidiary", Name: "nightly-windows-and-the-freezes-of-the-finance-department",
 		Spec: v1alpha1.KickPolicySpec{Schedule: v1alpha1.Schedule{Windows: []v1alpha1.Window{
 			window(v1alpha1.WindowAllow, "0 */6 * * *", "45m", "America/Argentina/ComodRivadavia"), window(v1alpha1.WindowAllow, "30 22 * * 6", "26h", "America/Argentina/ComodRivadavia"),
 			window(v1alpha1.WindowDeny, "0 0 12 8 *", "72h", "America/Argentina/ComodRivadavia"),

@@ -21,10 +21,8 @@ var RequestType = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Ki
 // NewRequest returns a new request of a workload.
 func NewRequest(target *workload.Workload) *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{
-		TypeMeta: RequestType,
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: target.Key.Namespace, Name: request.Name(target.Key.Kind, target.Key.Name), Labels: request.Labels(),
-		},
+		TypeMeta:  RequestType,
+		Namespace: target.Key.Namespace, Name: request.Name(target.Key.Kind, target.Key.Name), Labels: request.Labels(),
 		Spec: v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
 	}
 }

@@ -12,7 +12,6 @@ import (
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -93,7 +92,7 @@ var whileRoutesFollow = wait.Backoff{Steps: 10, Duration: time.Second}
 
 // checkWebhookReachable creates an invalid policy in a dry run, which the webhook must refuse.
 func checkWebhookReachable(ctx context.Context, c *checker) {
-	probe := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, GenerateName: "kick-doctor-"}}
+	probe := &v1alpha1.KickPolicy{Namespace: c.Namespace, GenerateName: "kick-doctor-"}
 	probe.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "no cron", Duration: "1h"}}
 	routeMayFollow := func(err error) bool { return c.manager.Ready() && noRoutePattern.MatchString(err.Error()) }
 	err := retry.OnError(whileRoutesFollow, routeMayFollow, func() error { return c.Client.Create(ctx, probe, client.DryRunAll) })

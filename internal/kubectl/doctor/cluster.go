@@ -22,7 +22,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/textutil"
 	"github.com/kick-dev/kick/internal/kubectl/crdschema"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
@@ -137,7 +136,7 @@ func checkLedger(ctx context.Context, c *checker) {
 			textutil.Plural(snapshot.Size(), "Secret or ConfigMap", "Secrets and ConfigMaps"),
 			textutil.Plural(snapshot.Ledgers(), "KickLedger", "KickLedgers"), snapshot.Pending())
 	}
-	key := source.Key{Namespace: c.Namespace, Source: sourceref.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
+	key := source.Key{Namespace: c.Namespace, Kind: v1alpha1.Secret, Name: ledger.KeySecret}
 	metadata, err := (&source.Reader{Cache: c.Client}).Metadata(ctx, key)
 	switch {
 	case c.reportError(err, "the Secret with the key that KICK hashes content with"):

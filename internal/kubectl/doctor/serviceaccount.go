@@ -7,7 +7,6 @@ import (
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -29,7 +28,7 @@ func checkServiceAccount(ctx context.Context, c *checker) {
 	dryRuns := []dryRun{
 		{"change a workload's Pod spec", account.Patch(ctx, manager.DeepCopy(), otherAccount)},
 		{"create arbitrary Secrets", account.Create(ctx, &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, GenerateName: "kick-doctor-"},
+			Namespace: c.Namespace, GenerateName: "kick-doctor-",
 		})},
 	}
 	if c.manager.Argument(selfSignedFlag) != "" { // Otherwise RBAC does not let the account write the webhook configuration.

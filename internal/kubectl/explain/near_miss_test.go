@@ -25,7 +25,7 @@ func TestAPolicyThatAlmostSelectsAWorkloadIsTheAnswer(t *testing.T) {
 		"another app":   {v1alpha1.Discovery{WorkloadSelector: selecting("api")}, "no KickPolicy or ClusterKickPolicy selects"},
 	} {
 		parsed, errs := policy.Parse(&v1alpha1.KickPolicy{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}, Spec: v1alpha1.KickPolicySpec{Discovery: tc.discovery},
+			Namespace: "shop", Name: "all", Spec: v1alpha1.KickPolicySpec{Discovery: tc.discovery},
 		})
 		if len(errs) > 0 {
 			t.Fatal(errs)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/advice"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -71,7 +70,7 @@ func (r Report) withFailures(steps advice.Steps) advice.Steps {
 // beforeManaging adds the warnings to a step that lets KICK restart a workload without a policy.
 func (in Input) beforeManaging(step string) advice.Steps {
 	return replacement.Unmanaged{
-		Key: workload.Key{Namespace: in.Namespace, Kind: in.Kind, Name: in.Name}, State: in.Facts.Rollout, Pods: in.Facts.Pods,
+		Namespace: in.Namespace, Kind: in.Kind, Name: in.Name, State: in.Facts.Rollout, Pods: in.Facts.Pods,
 		Changes: in.LastWrites, FailingPods: in.FailingPods, Now: in.Now,
 	}.Before(advice.Say(step))
 }

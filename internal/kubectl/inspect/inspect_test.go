@@ -25,11 +25,10 @@ var epoch = time.Unix(0, 0).UTC()
 // explained is what the plugin says about the Deployment web of the namespace shop, under a KICK with an argument.
 func explained(t *testing.T, argument string, objects ...client.Object) explain.Report {
 	t.Helper()
-	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
+	web := &appsv1.Deployment{Namespace: "shop", Name: "web", UID: "web"}
 	web.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
-	manager := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "kick-system", Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-0.1.0"},
-	}}
+	manager := &appsv1.Deployment{
+		Namespace: "kick-system", Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-0.1.0"}}
 	manager.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{argument}}}
 	inspector, err := New(t.Context(), &connection.Cluster{
 		Config: &rest.Config{Host: "https://127.0.0.1:1"}, KickNamespace: "kick-system",
@@ -49,7 +48,7 @@ func explained(t *testing.T, argument string, objects ...client.Object) explain.
 
 // manualRequest is a manual restart of web by anna, with an override.
 func manualRequest() *v1alpha1.KickRequest {
-	return &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web"}, Spec: v1alpha1.KickRequestSpec{
+	return &v1alpha1.KickRequest{Namespace: "shop", Name: "deployment-web", Spec: v1alpha1.KickRequestSpec{
 		TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web", UID: "web"},
 		Manual:    &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(epoch), RequestedBy: "anna", Override: true},
 	}}
@@ -57,7 +56,7 @@ func manualRequest() *v1alpha1.KickRequest {
 
 // Without the webhook that authorizes overrides, KICK ignores them.
 func TestAnOverrideThatKICKIgnoresIsNotExplainedAsOne(t *testing.T) {
-	nights := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "nights"}}
+	nights := &v1alpha1.KickPolicy{Namespace: "shop", Name: "nights"}
 	nights.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"}}
 	for argument, open := range map[string]bool{"--webhook=true": true, "--webhook=false": false} {
 		t.Run(argument, func(t *testing.T) {
@@ -71,7 +70,7 @@ func TestAnOverrideThatKICKIgnoresIsNotExplainedAsOne(t *testing.T) {
 }
 
 func TestNoActionIsExpectedInAnUnwatchedNamespace(t *testing.T) {
-	all := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
+	all := &v1alpha1.KickPolicy{Namespace: "shop", Name: "all"}
 	for argument, want := range map[string]explain.Action{
 		"--watch-namespaces=shop": explain.ActionWait, "--watch-namespaces=bank": explain.ActionNothing,
 	} {

@@ -28,7 +28,7 @@ func TestAForbiddenSecretDoesNotCountWithoutAPolicy(t *testing.T) {
 }
 
 func TestAForbiddenSecretDoesNotCountUnderAPolicyForConfigMaps(t *testing.T) {
-	only := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "only"}}
+	only := &v1alpha1.KickPolicy{Namespace: "shop", Name: "only"}
 	only.Spec.Discovery.SourceKinds = []v1alpha1.SourceKind{v1alpha1.ConfigMap}
 	if got := stateOfForbiddenSecret(t, only); got.Status != explain.NotCovered || !got.KindExcluded {
 		t.Errorf("the Secret is %+v, want it left out for its kind", got)

@@ -133,8 +133,8 @@ func (p generatedPolicy) matchesExisting(existing v1alpha1.Policy) bool {
 		return false
 	}
 	written, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.KickPolicy{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickPolicy"},
-		ObjectMeta: metav1.ObjectMeta{Name: existing.GetName()}, Spec: p.spec,
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickPolicy",
+		Name: existing.GetName(), Spec: p.spec,
 	})
 	if err != nil || len(schema.Check(context.Background(), written)) > 0 {
 		return false

@@ -67,7 +67,7 @@ func TestAReloadingSidecarPointsToTheIgnoreLabel(t *testing.T) {
 		d.Namespace = "shop"
 		d.Spec.Template.Spec = corev1.PodSpec{
 			Containers: []corev1.Container{{Name: "app", VolumeMounts: mounts}, {Name: "side", Image: "configmap-reload", VolumeMounts: mounts}},
-			Volumes:    []corev1.Volume{{Name: "rules", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: rules}}}},
+			Volumes:    []corev1.Volume{{Name: "rules", ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: rules}}},
 		}
 		tc.edit(&d.Spec)
 		w, _ := workload.Of(d)

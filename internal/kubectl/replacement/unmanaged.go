@@ -25,7 +25,7 @@ type Unmanaged struct {
 
 // Advise is the function Advise for a workload without a policy.
 func (u Unmanaged) Advise(method Method) advice.Steps {
-	pods := &progress.Rollout{State: u.State, Snapshot: freshness.Snapshot{Pods: u.Pods}, Now: u.Now}
+	pods := &progress.Rollout{State: u.State, Pods: u.Pods, Now: u.Now}
 	name := u.ID().String()
 	unready := slices.ContainsFunc(u.Pods, func(pod freshness.Pod) bool { return pod.NotReady })
 	incomplete := unready || len(u.Pods) < int(u.State.Replicas)

@@ -12,10 +12,10 @@ import (
 
 func TestRestartForecast(t *testing.T) {
 	now := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	nights := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "nights"}}
+	nights := &v1alpha1.KickPolicy{Name: "nights"}
 	nights.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"}}
 	parsed, _ := policy.Parse(nights)
-	restart := requestedRestart{policy: policy.Effective{Policies: []policy.Policy{parsed}}, request: &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Generation: 1}}}
+	restart := requestedRestart{policy: policy.Effective{Policies: []policy.Policy{parsed}}, request: &v1alpha1.KickRequest{Generation: 1}}
 	restart.request.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(now)}
 	own := &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, ChangedAt: metav1.NewMicroTime(now)}}}
 	const then = "; then blocked for 14h: waiting for the schedule of policy nights, which opens at 2026-08-07T02:00:00Z"

@@ -68,8 +68,8 @@ func TestProceedWarnsOfACanaryThatMayBeFailingOnTheChange(t *testing.T) {
 		follower := plugintest.Request("web", v1alpha1.PhaseWaitingForGate)
 		follower.Status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonAwaitingCanary, Canary: "deployment/canary", Trial: "trial-none-1"}
 		canary := &appsv1.Deployment{
-			ObjectMeta: metav1.ObjectMeta{Namespace: follower.Namespace, Name: "canary"},
-			Status:     appsv1.DeploymentStatus{Replicas: pods, UpdatedReplicas: 1, AvailableReplicas: 1},
+			Namespace: follower.Namespace, Name: "canary",
+			Status: appsv1.DeploymentStatus{Replicas: pods, UpdatedReplicas: 1, AvailableReplicas: 1},
 		}
 		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).
 			WithObjects(follower, canary, plugintest.Request("canary", v1alpha1.PhaseWaitingForRollout)).

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"k8s.io/apimachinery/pkg/watch"
 	watchtools "k8s.io/client-go/tools/watch"
@@ -75,7 +74,7 @@ func waitForRestartsInNamespace(ctx context.Context, s *session.Session, restart
 		})
 		return len(pending) == 0, nil
 	}
-	known := &v1alpha1.KickRequestList{ListMeta: metav1.ListMeta{ResourceVersion: restarts[0].request.ResourceVersion}}
+	known := &v1alpha1.KickRequestList{ResourceVersion: restarts[0].request.ResourceVersion}
 	for _, restart := range restarts {
 		known.Items = append(known.Items, *restart.request)
 		if order, _ := resourceversion.CompareResourceVersion(restart.request.ResourceVersion, known.ResourceVersion); order < 0 {

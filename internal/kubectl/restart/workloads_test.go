@@ -9,7 +9,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -23,8 +22,8 @@ import (
 
 // A request in a namespace that KICK does not watch would never be processed.
 func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
-	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
-	all := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
+	web := &appsv1.Deployment{Namespace: "shop", Name: "web", UID: "web"}
+	all := &v1alpha1.KickPolicy{Namespace: "shop", Name: "all"}
 	cluster := interceptor.NewClient(
 		fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(web, all, plugintest.ManagerDeployment("--watch-namespaces=bank")).Build(), interceptor.Funcs{
 			Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {

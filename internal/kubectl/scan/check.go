@@ -195,7 +195,7 @@ func (c *checker) checkWithoutPods() {
 	name := c.query.Source
 	add := func(namespace, consumer, why string) {
 		h := c.history(namespace, name)
-		h.Consumers = append(h.Consumers, Consumer{Owner: consumer, Result: Result{State: UpToDate, Why: why}, Pods: []Pod{}})
+		h.Consumers = append(h.Consumers, Consumer{Owner: consumer, State: UpToDate, Why: why, Pods: []Pod{}})
 	}
 	for _, o := range c.owners {
 		if o.templateUser != "" || !o.refersTo(name) || usesSource(o.uses(), name) {
@@ -232,7 +232,7 @@ func (c *checker) factsOf(o *owner) *assess.Facts {
 	w := o.workload
 	known := assess.Facts{
 		Policy: o.effective, References: o.references, Observed: *facts.ObservedIn(readStates), Live: true,
-		Snapshot: freshness.Snapshot{Pods: o.pods},
+		Pods: o.pods,
 	}
 	facts.SetWorkload(&known, w)
 	facts.SetRequest(&known, o.request)

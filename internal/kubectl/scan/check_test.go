@@ -105,7 +105,7 @@ func TestTheStateOfAPod(t *testing.T) {
 		}}, Assumed, ""},
 		"a revert": {[]edit{managed, func(f *fixture) {
 			f.pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
-			f.record.Previous = sourcerecord.PreviousVersions{{Span: sourcerecord.Span{Since: at(0), Until: at(150)}, Digest: []byte{1}}}
+			f.record.Previous = sourcerecord.PreviousVersions{{Since: at(0), Until: at(150), Digest: []byte{1}}}
 		}}, UpToDate, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -215,7 +215,7 @@ func TestTheTableHasTheWorstFirstAndALimit(t *testing.T) {
 	report := &Report{Pods: 60}
 	for n := range report.Pods {
 		state := cmp.Or(map[int]State{59: Old}[n], PossiblyOld)
-		pods := []Pod{{Name: "p", Result: Result{State: state}}}
+		pods := []Pod{{Name: "p", State: state}}
 		report.Sources = append(report.Sources, Source{
 			Namespace: fmt.Sprint("n", n), Kind: v1alpha1.Secret, Name: "db", State: state, Consumers: []Consumer{{Owner: "x/a\nNext: \x1b[2J", Result: pods[0].Result, Pods: pods}},
 		})

@@ -68,11 +68,11 @@ func newFixture(edits ...edit) *fixture {
 		ManagedFields: []metav1.ManagedFieldsEntry{managedField("helm", 0, `{"f:data":{"f:user":{}}}`), managedField("vault", 200, `{"f:data":{"f:password":{}}}`)},
 	}
 	f.web = &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"},
-		Status:     appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1, ReadyReplicas: 1},
+		Namespace: "shop", Name: "web", UID: "web",
+		Status: appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1, ReadyReplicas: 1},
 	}
 	f.pod = &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web-1", UID: "pod"},
+		Namespace: "shop", Name: "web-1", UID: "pod",
 		Spec: corev1.PodSpec{NodeName: "node", Containers: []corev1.Container{
 			{Name: "app", EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: db}}}},
 		}},
@@ -99,7 +99,7 @@ func (f *fixture) check() *Report {
 		w, _ = workload.Of(f.target(f.web))
 	}
 	i := &inventory{
-		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: f.query, now: at(1000), installed: installed{kick: f.kick, ledger: f},
+		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: f.query, now: at(1000), kick: f.kick, ledger: f,
 		sources:   map[v1alpha1.SourceKind]metadataByName{v1alpha1.Secret: {}},
 		workloads: []*workload.Workload{w}, replicaSetOwners: map[types.UID]*metav1.OwnerReference{"set": new(w.OwnerReference())},
 		requests: map[v1alpha1.TargetRef]*v1alpha1.KickRequest{}, webhookStates: f.webhookStates, forbiddenPolicyReads: f.forbiddenPolicyReads, withoutSecrets: f.withoutSecrets,
@@ -150,7 +150,7 @@ func ownedBy(version, kind, name string) edit {
 
 func mounts(subPath string) edit {
 	return func(f *fixture) {
-		f.pod.Spec.Volumes = []corev1.Volume{{Name: "db", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db"}}}}
+		f.pod.Spec.Volumes = []corev1.Volume{{Name: "db", Secret: &corev1.SecretVolumeSource{SecretName: "db"}}}
 		f.pod.Spec.Containers[0] = corev1.Container{Name: "app", VolumeMounts: []corev1.VolumeMount{{Name: "db", SubPath: subPath}}}
 	}
 }
@@ -189,7 +189,7 @@ func trusting(f *fixture)    { f.policy.Spec.Adoption = "Trust" }
 // managed adds a KICK that has seen the change of the password.
 func managed(f *fixture) {
 	f.kick = &installation.Manager{Deployment: &appsv1.Deployment{Status: appsv1.DeploymentStatus{ReadyReplicas: 1}}}
-	f.policy = &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
+	f.policy = &v1alpha1.KickPolicy{Namespace: "shop", Name: "all"}
 	f.record = &sourcerecord.Record{
 		ResourceVersion: "20", ChangedAt: at(200.5), LastWrite: at(200), FirstReadAt: at(0), CreatedAt: at(0), Fingerprint: []byte{1},
 		Keys: sourcerecord.KeysOf(
@@ -220,7 +220,7 @@ func recordedWrite(version string, when float64) edit {
 	}
 }
 
-var dbInShop = source.Key{Namespace: "shop", Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}}
+var dbInShop = source.Key{Namespace: "shop", Kind: v1alpha1.Secret, Name: "db"}
 
 func waiting(f *fixture)  { f.query = Query{Source: dbInShop.Source, BeforeRevocation: true} }
 func noLedger(f *fixture) { f.record = nil }
@@ -240,7 +240,7 @@ func webhookReturns(readState facts.SourceReadState) edit {
 }
 
 func removalRequested(f *fixture) {
-	f.otherRequest = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
+	f.otherRequest = &v1alpha1.KickRequest{Namespace: "shop"}
 	f.otherRequest.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "db", ChangedAt: metav1.NewMicroTime(at(400.5))}}
 }
 

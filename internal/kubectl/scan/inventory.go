@@ -203,7 +203,7 @@ func renewedToken(err error) string {
 }
 
 func metadataList(version schema.GroupVersion, kind string) *metav1.PartialObjectMetadataList {
-	return &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: version.String(), Kind: kind + "List"}}
+	return &metav1.PartialObjectMetadataList{APIVersion: version.String(), Kind: kind + "List"}
 }
 
 // store serves the listed workloads to a workload.Client, which adds Argo Rollouts and joins Flagger's primaries with their targets.
@@ -255,8 +255,8 @@ func (i *inventory) readRequests(ctx context.Context) error {
 	return i.each(ctx, &v1alpha1.KickRequestList{}, func(object client.Object) {
 		request := object.(*v1alpha1.KickRequest)
 		i.requests[request.Spec.TargetRef] = &v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Generation: request.Generation},
-			Spec:       request.Spec, Status: request.Status,
+			Namespace: request.Namespace, Generation: request.Generation,
+			Spec: request.Spec, Status: request.Status,
 		}
 	})
 }

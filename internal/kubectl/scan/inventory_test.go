@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -20,14 +19,14 @@ func (expiringPages) List(_ context.Context, list client.ObjectList, options ...
 	pods := list.(*corev1.PodList)
 	switch (&client.ListOptions{}).ApplyOptions(options).Continue {
 	case "":
-		pods.Items = []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Name: "first"}}}
+		pods.Items = []corev1.Pod{{Name: "first"}}
 		pods.Continue = "expired"
 	case "expired":
 		err := apierrors.NewResourceExpired("the token is too old")
 		err.ErrStatus.Continue = "renewed"
 		return err
 	default:
-		pods.Items = []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Name: "second"}}}
+		pods.Items = []corev1.Pod{{Name: "second"}}
 	}
 	return nil
 }

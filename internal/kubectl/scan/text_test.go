@@ -45,7 +45,7 @@ func TestTheTextTellsAWriteFromAChange(t *testing.T) {
 
 func TestAPodThatOnlyMayHaveTheOldValueIsCountedApart(t *testing.T) {
 	c := newFixture(managed).check().Sources[0].Consumers[0]
-	c.Pods = append(c.Pods, Pod{Result: Result{State: PossiblyOld}}, Pod{Result: Result{State: UpToDate}})
+	c.Pods = append(c.Pods, Pod{State: PossiblyOld}, Pod{State: UpToDate})
 	if want := "has the old value in 1 of 3 Pods, and may have it in 1 more;"; !strings.Contains(c.Message(), want) {
 		t.Errorf("got %q, want %q", c.Message(), want)
 	}

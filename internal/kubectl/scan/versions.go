@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
-	"github.com/kick-dev/kick/internal/core/sourceref"
 	"github.com/kick-dev/kick/internal/core/timeutil"
 	"github.com/kick-dev/kick/internal/kubectl/session"
 )
@@ -29,7 +28,7 @@ func (r *Report) Versions() Versions {
 
 // Key names the source.
 func (s *Source) Key() source.Key {
-	return source.Key{Namespace: s.Namespace, Source: sourceref.Source{Kind: s.Kind, Name: s.Name}}
+	return source.Key{Namespace: s.Namespace, Kind: s.Kind, Name: s.Name}
 }
 
 // RunAfterRead scans until KICK has read the writes that were made before the first scan.

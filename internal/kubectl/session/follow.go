@@ -61,7 +61,7 @@ func (s *Session) currentVersion(ctx context.Context, empty client.ObjectList, f
 	page := &metav1.PartialObjectMetadataList{}
 	page.SetGroupVersionKind(kind)
 	err = s.Client.List(ctx, page, &filter, client.Limit(1))
-	return &metav1.List{ListMeta: metav1.ListMeta{ResourceVersion: page.ResourceVersion}}, err
+	return &metav1.List{ResourceVersion: page.ResourceVersion}, err
 }
 
 // withoutInitialEvents keeps a reflector from collecting all existing objects.

@@ -33,15 +33,15 @@ func requestOf(name string, status v1alpha1.KickRequestStatus, reason, message s
 		status.Conditions[i].LastTransitionTime = metav1.NewTime(at(-300))
 	}
 	return v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-" + name, UID: types.UID("request-" + name)},
-		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name, UID: types.UID(name)}},
-		Status:     status,
+		Namespace: "shop", Name: "deployment-" + name, UID: types.UID("request-" + name),
+		Spec:   v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name, UID: types.UID(name)}},
+		Status: status,
 	}
 }
 
 func event(kind, name, uid, reason, note string, seconds int) corev1.Event {
 	return corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}, EventTime: micro(seconds), Reason: reason, Message: note,
+		Namespace: "shop", EventTime: micro(seconds), Reason: reason, Message: note,
 		InvolvedObject: corev1.ObjectReference{Kind: kind, Name: name, UID: types.UID(uid)},
 	}
 }

@@ -82,7 +82,7 @@ func TestEarlyRoundsDoNotShortenTheSecondLook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := longPace()
 		readyAt := time.Now()
-		pods := []freshness.Pod{{Health: freshness.Health{StableSince: readyAt}}}
+		pods := []freshness.Pod{{StableSince: readyAt}}
 		for needed := true; needed; needed = p.needsSecondLook("shop", pods, time.Now()) {
 			p.alarm.source.fire()
 			timeOfPause(t.Context(), p, 1)

@@ -34,7 +34,7 @@ func TestThePauseGrowsWithTheWaitAndThePodsButNotPastTheTimeout(t *testing.T) {
 
 func TestAnOutageCountsAsAPause(t *testing.T) {
 	now := time.Unix(1000, 0)
-	young := []freshness.Pod{{Health: freshness.Health{StableSince: now.Add(-5 * time.Second)}}}
+	young := []freshness.Pod{{StableSince: now.Add(-5 * time.Second)}}
 	for late, want := range map[time.Duration]bool{time.Second: false, 30 * time.Second: true} {
 		if p := (pace{dueAt: now.Add(-late)}); p.needsSecondLook("shop", young, now) != want {
 			t.Errorf("%s late: want a second look: %t", late, want)

@@ -14,11 +14,9 @@ func TestWhatTheWatchOfPodsProves(t *testing.T) {
 	changedAt := time.Unix(1000, 0)
 	pod := func(replicaSet, version string, scheduledAt time.Time) *corev1.Pod {
 		return &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{
-				Namespace: "shop", ResourceVersion: version, CreationTimestamp: metav1.NewTime(scheduledAt),
-				OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: replicaSet, Controller: new(true)}},
-			},
-			Spec: corev1.PodSpec{NodeName: "node"},
+			Namespace: "shop", ResourceVersion: version, CreationTimestamp: metav1.NewTime(scheduledAt),
+			OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: replicaSet, Controller: new(true)}},
+			Spec:            corev1.PodSpec{NodeName: "node"},
 		}
 	}
 	type event func(*podWatch)

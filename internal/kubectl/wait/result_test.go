@@ -26,7 +26,7 @@ func waitAt(now time.Time) *workloadsWait {
 
 func TestWaitDoesNotVerifyUncheckedSources(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	db := sourceref.Reference{Source: sourceref.Source{Kind: v1alpha1.Secret, Name: "db"}, Readers: []sourceref.Reader{{Container: "app"}}}
+	db := sourceref.Reference{Kind: v1alpha1.Secret, Name: "db", Readers: []sourceref.Reader{{Container: "app"}}}
 	trusting, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}})
 	const claim = "the Pods have every change made before 2026-08-06T12:00:00Z"
 	for name, tc := range map[string]struct {

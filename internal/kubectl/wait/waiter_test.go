@@ -29,18 +29,18 @@ import (
 // runWait checks the Deployment web, which reads eight Secrets, three times and returns the output.
 func runWait(t *testing.T, objects ...client.Object) (string, error) {
 	t.Helper()
-	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
+	web := &appsv1.Deployment{Namespace: "shop", Name: "web", UID: "web"}
 	app := corev1.Container{Name: "app"}
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 		app.EnvFrom = append(app.EnvFrom, corev1.EnvFromSource{
-			SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}},
+			SecretRef: &corev1.SecretEnvSource{Name: name},
 		})
-		objects = append(objects, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}})
+		objects = append(objects, &corev1.Secret{Namespace: "shop", Name: name})
 	}
 	web.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 	web.Spec.Template.Spec.Containers = []corev1.Container{app}
 	web.Status.AvailableReplicas = 1
-	objects = append(objects, web, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}})
+	objects = append(objects, web, &v1alpha1.KickPolicy{Namespace: "shop", Name: "all"})
 	var out bytes.Buffer
 	s := plugintest.NewSession(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)
 	rounds := 0
@@ -108,7 +108,7 @@ func TestWaitContinuesWhileOldPodTerminates(t *testing.T) {
 		old.GracePeriodEnd = gracePeriodEnd
 		facts := assess.Facts{
 			Policy:  policy.Effective{Policies: []policy.Policy{{Name: "all"}}},
-			Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{old}},
+			Rollout: rollout.State{Complete: true}, Pods: []freshness.Pod{old},
 		}
 		result, err := w.evaluate(explain.Input{Facts: facts})
 		wrongLine := !done && !strings.Contains(result.line, "1 old Pod is still shutting down")

@@ -7,9 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/client-go/rest"
 	testingclock "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -28,15 +26,14 @@ func NewSession(cluster client.WithWatch, now time.Time, out, stderr io.Writer) 
 			Clock:     servertime.New(testingclock.NewFakePassiveClock(now)),
 			Namespace: "shop", KickNamespace: "kick-system",
 		},
-		Console: session.Console{IOStreams: genericiooptions.IOStreams{Out: out, ErrOut: stderr}},
+		Out: out, ErrOut: stderr,
 	}
 }
 
 // ManagerDeployment is the Deployment of KICK.
 func ManagerDeployment(arguments ...string) *appsv1.Deployment {
-	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "kick-system", Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-0.1.0"},
-	}}
+	deployment := &appsv1.Deployment{
+		Namespace: "kick-system", Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-0.1.0"}}
 	deployment.Spec.Template.Spec.Containers = []corev1.Container{{Args: arguments}}
 	return deployment
 }
@@ -44,8 +41,8 @@ func ManagerDeployment(arguments ...string) *appsv1.Deployment {
 // Request is the KickRequest of a Deployment in the namespace shop.
 func Request(name string, phase v1alpha1.Phase) *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-" + name, UID: types.UID(name), ResourceVersion: "7"},
-		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}},
-		Status:     v1alpha1.KickRequestStatus{Phase: phase},
+		Namespace: "shop", Name: "deployment-" + name, UID: types.UID(name), ResourceVersion: "7",
+		Spec:   v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}},
+		Status: v1alpha1.KickRequestStatus{Phase: phase},
 	}
 }

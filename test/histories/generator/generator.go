@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -128,7 +127,7 @@ func (g *Generator) PlayAftermath(t *rapid.T) {
 func (g *Generator) createWorkloads(t *rapid.T) {
 	c := g.c
 	for _, in := range g.namespaces {
-		c.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: in, Labels: map[string]string{"name": in}}})
+		c.Put(&corev1.Namespace{Name: in, Labels: map[string]string{"name": in}})
 		for _, name := range simulator.AllSources {
 			c.Write(simulator.CopyIn(in, name), g.newContent("a", "b", "c"))
 		}

@@ -27,9 +27,9 @@ func TestSafeAdviceNamesANeighbourThatCrashes(t *testing.T) {
 			Policies: []Policy{{}},
 			Writes:   []Write{onTimeWrite(-10, "mail", "1"), onTimeWrite(-10, "db", "1"), onTimeWrite(10, "db", "2")},
 			Questions: []Question{{
-				At: onTimeMinute(30), Subject: Subject{Workload: subject}, Others: []Subject{{Workload: neighbour}},
-				Setting: Setting{HasCanaries: tc.hasCanaries},
-				Advice:  []Advice{{Command: Explain, Overrides: true, Named: tc.named}},
+				At: onTimeMinute(30), Workload: subject, Others: []Subject{{Workload: neighbour}},
+				HasCanaries: tc.hasCanaries,
+				Advice:      []Advice{{Command: Explain, Overrides: true, Named: tc.named}},
 			}},
 		}
 		if broken := trace.safeAdvice(); len(broken) == 0 && slices.Contains(tc.named, Canary) {

@@ -19,7 +19,7 @@ func TestNoSilentOutageChecksBothDirections(t *testing.T) {
 		"a healthy start is reported": {starting, true, true},
 		"a healthy start is not":      {starting, false, false},
 	} {
-		web := Subject{Workload: Workload{Name: "web", WantsPods: true, Pods: []Pod{tc.pod}}, Namespace: "shop"}
+		web := Subject{Name: "web", WantsPods: true, Pods: []Pod{tc.pod}, Namespace: "shop"}
 		asked := Trace{Questions: []Question{{At: now, Subject: web, Reports: []Report{{Command: "status", Down: tc.reported}}}}}
 		scraped := Trace{Scrapes: []Scrape{{At: now, All: []Subject{web}, Down: map[string]int{"shop": map[bool]int{true: 1}[tc.reported]}}}}
 		for _, trace := range []*Trace{&asked, &scraped} {

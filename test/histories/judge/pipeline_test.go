@@ -60,7 +60,7 @@ func TestAReaderIsNotLiveBetweenTwoCrashes(t *testing.T) {
 	for exitAt, objects := range map[int]bool{58: true, 60: false} {
 		trace := &Trace{
 			Serving:    []*Serving{{Workload: "web", From: second(0), AfterCrash: true}},
-			Deliveries: []Delivery{{At: second(exitAt), Workload: Workload{Name: "web", WantsPods: true}}},
+			Deliveries: []Delivery{{At: second(exitAt), Name: "web", WantsPods: true}},
 		}
 		if broken := trace.liveReaders(); len(broken) > 0 != objects {
 			t.Errorf("after %d s, the judge says %q", exitAt, broken)

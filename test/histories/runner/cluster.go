@@ -108,7 +108,7 @@ func (c *Cluster) ExpectLedgers(namespaces ...string) {
 // SourceKey returns KICK's name for a source of the simulator.
 func SourceKey(name sourceref.Source) sources.Key {
 	local, in := simulator.Split(name.Name)
-	return sources.Key{Namespace: in, Source: sourceref.Source{Kind: name.Kind, Name: local}}
+	return sources.Key{Namespace: in, Kind: name.Kind, Name: local}
 }
 
 // keyOf is the reverse of QueueKey.

@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -46,7 +45,7 @@ func (c *Cluster) PluginSessionAs(user Role, out io.Writer) *session.Session {
 			Client: pluginClient{c: c, Role: user}, Namespace: simulator.Namespace, KickNamespace: simulator.KickNamespace,
 			Clock: servertime.New(virtualClock{now: func() time.Time { return c.Now }}),
 		},
-		Console: session.Console{IOStreams: genericiooptions.IOStreams{Out: out, ErrOut: out}},
+		Out: out, ErrOut: out,
 	}
 }
 
@@ -138,9 +137,8 @@ func metadataOf(object client.Object) *metav1.PartialObjectMetadata {
 
 // kickDeployment is the Deployment of KICK. It is ready while a manager runs.
 func (c *Cluster) kickDeployment() *appsv1.Deployment {
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
-		Namespace: simulator.KickNamespace, Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-1"},
-	}}
+	d := &appsv1.Deployment{
+		Namespace: simulator.KickNamespace, Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-1"}}
 	d.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{fmt.Sprint("--follow-secrets=", !c.withoutSecrets)}}}
 	if len(c.Managers) > 0 {
 		d.Status.ReadyReplicas = 1

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
-	admissionv1 "k8s.io/api/admission/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -33,9 +32,8 @@ func (p pluginClient) Patch(ctx context.Context, object client.Object, patch cli
 	if len(p.c.Managers) == 0 {
 		return apierrors.NewInternalError(errStopped)
 	}
-	response := p.c.sourcesWebhook().Handle(ctx, admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
-		Namespace: object.GetNamespace(), Object: runtime.RawExtension{Raw: must.Value(patch.Data(object))},
-	}})
+	response := p.c.sourcesWebhook().Handle(ctx, admission.Request{
+		Namespace: object.GetNamespace(), Object: runtime.RawExtension{Raw: must.Value(patch.Data(object))}})
 	if !response.Allowed {
 		return apierrors.NewInternalError(errors.New(response.Result.Message))
 	}

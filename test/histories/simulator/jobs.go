@@ -37,11 +37,11 @@ func (p *jobPod) object() *corev1.Pod {
 	use{"job", DB, envFrom, "", false}.applyTo(&container, "")
 	owner := metav1.OwnerReference{APIVersion: "batch/v1", Kind: "Job", Name: p.name, UID: types.UID(p.name), Controller: new(true)}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: p.namespace, Name: p.name, UID: types.UID("pod-" + p.name), CreationTimestamp: InSeconds(p.startedAt),
-			OwnerReferences: []metav1.OwnerReference{owner},
+		Namespace: p.namespace, Name: p.name, UID: types.UID("pod-" + p.name), CreationTimestamp: InSeconds(p.startedAt),
+		OwnerReferences: []metav1.OwnerReference{owner},
+		Spec: corev1.PodSpec{
+			NodeName: "node-0", RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{container},
 		},
-		Spec: corev1.PodSpec{NodeName: "node-0", RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{container}},
 		Status: corev1.PodStatus{
 			Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{condition(corev1.PodScheduled, true, p.startedAt)},
 			ContainerStatuses: []corev1.ContainerStatus{containerState{name: "job", running: true, started: p.startedAt}.status(true)},

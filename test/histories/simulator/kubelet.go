@@ -28,8 +28,8 @@ func (p *Pod) admit() {
 	s := p.layout()
 	for _, name := range s.containers() {
 		p.Containers = append(p.Containers, &Container{
-			containerState: containerState{name: name, waitingReason: "ContainerCreating"},
-			isInit:         slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name),
+			name: name, waitingReason: "ContainerCreating",
+			isInit: slices.Contains(s.inits, name), sidecar: slices.Contains(s.sidecars, name),
 			fragile: p.Ordinal == p.Workload.Fragile,
 		})
 	}

@@ -30,8 +30,8 @@ func (n *Node) object() *corev1.Node {
 		ready.LastTransitionTime = InSeconds(n.lostAt)
 	}
 	return &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: n.Name, CreationTimestamp: InSeconds(n.JoinedAt)},
-		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{ready}},
+		Name: n.Name, CreationTimestamp: InSeconds(n.JoinedAt),
+		Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{ready}},
 	}
 }
 

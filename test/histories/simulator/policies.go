@@ -3,15 +3,13 @@ package simulator
 import (
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/internal/must"
 )
 
 // EditPolicy changes a policy, or creates it.
 func (c *Cluster) EditPolicy(name string, edit func(*v1alpha1.KickPolicySpec)) {
-	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespaceOf(name), Name: name}}
+	p := &v1alpha1.KickPolicy{Namespace: namespaceOf(name), Name: name}
 	if current := c.Objects[AddressOf(p)]; current != nil {
 		CopyInto(p, current)
 	}
@@ -23,7 +21,7 @@ func (c *Cluster) EditPolicy(name string, edit func(*v1alpha1.KickPolicySpec)) {
 
 // SetClusterPolicy changes a cluster policy, or creates it.
 func (c *Cluster) SetClusterPolicy(name string, spec v1alpha1.ClusterKickPolicySpec) {
-	p := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	p := &v1alpha1.ClusterKickPolicy{Name: name}
 	if current := c.Objects[AddressOf(p)]; current != nil {
 		CopyInto(p, current)
 	}

@@ -3,12 +3,12 @@ package kubelet
 import "testing"
 
 func TestImageIsResolvedByItsTagOrElseItsRepository(t *testing.T) {
-	k := &Kubelet{Options: Options{Images: map[string]string{
+	k := &Kubelet{Images: map[string]string{
 		"registry:5000/a/b":    "any",
 		"registry:5000/a/b:v2": "two",
 		"nginx":                "web",
 		"tagged:v1":            "one",
-	}}}
+	}}
 	for image, want := range map[string]string{
 		"nginx":                          "web",
 		"nginx:1.27":                     "web",

@@ -100,7 +100,7 @@ func statusPatch(uid types.UID, before, after *corev1.PodStatus) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	wanted, err := json.Marshal(corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: uid}, Status: *after})
+	wanted, err := json.Marshal(corev1.Pod{UID: uid, Status: *after})
 	if err != nil {
 		return nil, err
 	}
