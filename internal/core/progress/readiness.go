@@ -40,6 +40,9 @@ type Readiness struct {
 // Readiness gives each Pod that is not ready its reason. A Pod counts against the restart unless there is evidence about that very Pod.
 // While no Pod is ready, nothing shows that the content works, so all Pods count.
 func (r *Rollout) Readiness(restart Restart) *Readiness {
+	if r.replacesPodsSince(restart.SoakingSince) {
+		restart.SoakingSince = time.Time{}
+	}
 	readiness := &Readiness{rollout: r, restart: restart}
 	readiness.listReplicas()
 	before := readiness.predecessors()

@@ -52,6 +52,19 @@ func (r *Readiness) Soak(length time.Duration) Soak {
 	return soak
 }
 
+// SoakingSince is the stored start of the soak, zero if there is none, or if another rollout has ended that soak.
+func (r *Readiness) SoakingSince() time.Time { return r.restart.SoakingSince }
+
+// replacesPodsSince reports whether a rollout has begun after a soak did. A later Pod may then replace one, and need not have come by
+// scaling. A rollback reuses a revision, so only its old Pods show it. Those below a partition never go.
+func (r *Rollout) replacesPodsSince(soakingSince time.Time) bool {
+	if soakingSince.IsZero() || r.Revision == nil {
+		return false
+	}
+	hasOldPods := !r.State.Partitioned && r.hasPodToReplace()
+	return hasOldPods || r.Revision.CreatedAt.After(soakingSince)
+}
+
 // soakEnd adds a second, because the timestamps of Pods have whole seconds.
 func soakEnd(stableSince time.Time, length time.Duration) time.Time {
 	return stableSince.Add(length + time.Second)

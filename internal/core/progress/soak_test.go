@@ -78,6 +78,9 @@ func TestOnlyThePartitionExcusesAStatefulSetFromItsSoak(t *testing.T) {
 
 func soakOf(length time.Duration, restart Restart, pods ...freshness.Pod) Soak {
 	r := newRollout(pods...)
+	for i := range r.Pods {
+		r.Pods[i].Origin.Controller = r.Revision.Name
+	}
 	r.State.Replicas = int32(len(pods))
 	return r.Readiness(restart).Soak(length)
 }

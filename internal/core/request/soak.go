@@ -55,9 +55,11 @@ func (d decision) soakingSince() *metav1.Time {
 	switch {
 	case d.Soak.RestartedPod != "", d.Readiness.Unready.AnyFailing():
 		return nil
-	case soaks && d.Restart.SoakingSince == nil:
+	case !d.Readiness.SoakingSince().IsZero():
+		return d.Restart.SoakingSince.DeepCopy()
+	case soaks:
 		return new(metav1.NewTime(d.now.Truncate(time.Second)))
 	default:
-		return d.Restart.SoakingSince.DeepCopy()
+		return nil
 	}
 }
