@@ -92,3 +92,16 @@ func TestNobodyIsToldToResumeADeploymentWhoseNextPodsTheNamespaceMayRefuse(t *te
 		t.Errorf("at a lower level, explain prints:\n%s", output)
 	}
 }
+
+func TestPodSecurityStillBlocksADaemonSetWhoseOnlyNodeDies(t *testing.T) {
+	s := newScenario(t, v1alpha1.DaemonSet, 1)
+	s.w.ScaleTo(1)
+	s.c.Advance(10 * time.Minute)
+	s.underPodSecurity()
+	s.w.LoseNode(s.w.NodeFor(0))
+	s.c.Advance(10 * time.Minute)
+	s.expectRestarts(0)
+	s.c.EnforcePodSecurity(simulator.Namespace, false)
+	s.c.Advance(10 * time.Minute)
+	s.expectRestarts(1)
+}

@@ -31,8 +31,7 @@ func (w *Workload) Level(pods []freshness.Pod, now time.Time) serving.Level {
 // MayBeDown reports whether the status shows no available Pod that takes traffic, or cannot tell.
 func (w *Workload) MayBeDown() bool {
 	lacksActivePod := w.state.ActiveReplicaSet != "" && w.state.Missing > 0
-	lostItsNodes := w.state.Replicas == 0 && w.state.Misscheduled > 0
-	return w.state.Down() || lacksActivePod || lostItsNodes
+	return w.state.Down() || lacksActivePod || w.state.LostItsNodes()
 }
 
 // MayHaveFailingPods is false if the status shows that all Pods are ready, and have been so for longer than between two crashes.

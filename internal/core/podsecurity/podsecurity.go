@@ -40,7 +40,7 @@ type sample struct {
 
 // Matters reports whether a restart removes a Pod before its replacement exists. Any other restart loses nothing by trying.
 func Matters(state rollout.State) bool {
-	return state.OnDelete || state.RestartsByEviction || state.MinAvailable < state.Replicas
+	return state.OnDelete || state.RestartsByEviction || state.MinAvailable < state.Replicas || state.LostItsNodes()
 }
 
 // ForNamespace returns the check for a namespace with these labels.
