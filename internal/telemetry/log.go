@@ -44,15 +44,22 @@ type levelSink struct {
 	logr.LogSink
 	ownNamespace string
 	stopping     func() bool
+	// values go into each line. They are encoded only then, because each reconcile adds some, and most reconciles log nothing.
+	values []any
 }
 
 // Enabled implements logr.LogSink.
 func (s levelSink) Enabled(level int) bool { return level < bodyVerbosity && s.LogSink.Enabled(level) }
 
+// Info implements logr.LogSink.
+func (s levelSink) Info(level int, message string, values ...any) {
+	s.LogSink.Info(level, message, slices.Concat(s.values, values)...)
+}
+
 // Error implements logr.LogSink.
 func (s levelSink) Error(err error, message string, values ...any) {
 	if !s.isOrdinary(err) {
-		s.LogSink.Error(err, message, values...)
+		s.LogSink.Error(err, message, slices.Concat(s.values, values)...)
 	} else if s.Enabled(1) {
 		s.Info(1, message, append(slices.Clip(values), "error", err.Error())...)
 	}
@@ -60,7 +67,7 @@ func (s levelSink) Error(err error, message string, values ...any) {
 
 // WithValues implements logr.LogSink.
 func (s levelSink) WithValues(values ...any) logr.LogSink {
-	s.LogSink = s.LogSink.WithValues(values...)
+	s.values = slices.Concat(s.values, values)
 	return s
 }
 

@@ -78,6 +78,20 @@ func TestOnlyWhatNeedsActionIsLoggedAsAnError(t *testing.T) {
 	}
 }
 
+func TestEachLineHasTheValuesOfItsLoggerOnce(t *testing.T) {
+	log, output := loggerWith(t.Context(), t, "--zap-log-level=debug")
+	web := log.WithValues("workload", "web")
+	log.WithValues("workload", "other")
+	web.Info("a step")
+	web.Error(errors.New("refused"), "a failure")
+	web.Error(context.Canceled, "an ordinary error")
+	for _, want := range []string{`"controller":"source"`, `"workload":"web"`} {
+		if n := strings.Count(output.String(), want); n != 3 {
+			t.Errorf("%s is there %d times in three lines:\n%s", want, n, output)
+		}
+	}
+}
+
 func TestTheFlagsStillTurnOnStackTraces(t *testing.T) {
 	for _, argument := range []string{"--zap-stacktrace-level=error", "--zap-devel"} {
 		log, output := loggerWith(t.Context(), t, argument)
