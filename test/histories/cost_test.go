@@ -99,6 +99,58 @@ func TestADeployThatNeedsNoRestartCostsLittle(t *testing.T) {
 	}
 }
 
+func TestALateControllerCostsADeployNoFurtherListOfPods(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.withDefaults().withLeader()
+		s.w.Timing.Startup = 5 * time.Second
+		s.w.Timing.Controller = 2 * time.Second
+		spent := s.costOf(func() {
+			s.rotate("2")
+			s.w.DeployNextImage()
+			s.c.Advance(8 * time.Second)
+		})
+		s.expectPhase(v1alpha1.PhaseWaitingForRollout)
+		if spent.podLists > 0 {
+			s.Errorf("%d lists of Pods during a deploy that moves", spent.podLists)
+		}
+		s.c.Advance(10 * time.Minute)
+		s.expectRestarts(0)
+		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+	})
+}
+
+func TestTheWaitForADeployIsStoredOnceItsSourcesAreRead(t *testing.T) {
+	// KICK has read the ConfigMap of a deploy, and cannot read its Secret for some time.
+	for unreadFor, want := range map[time.Duration]int{2 * time.Second: 1, 9 * time.Second: 2} {
+		t.Run(unreadFor.String(), func(t *testing.T) {
+			s := newEmptyScenario(t, 1)
+			write := func(value string) {
+				s.rotate(value)
+				s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark + value})
+			}
+			write("1")
+			s.c.Advance(time.Minute)
+			spec := simulator.WorkloadSpec{Replicas: 3, ExtraSource: simulator.Config}
+			s.w = s.c.Create(v1alpha1.Deployment, "web", spec, simulator.FastTiming)
+			s.c.Advance(time.Minute)
+			s.withDefaults().withLeader()
+			s.w.Timing.Startup = 15 * time.Second
+			spent := s.costOf(func() {
+				s.c.LosesSourceReads = true
+				write("2")
+				s.w.DeployNextImage()
+				s.c.Advance(unreadFor)
+				s.c.LosesSourceReads = false
+				s.c.Advance(20*time.Second - unreadFor)
+			})
+			s.expectPhase(v1alpha1.PhaseWaitingForRollout)
+			if causes := s.c.Objects.Request(s.w.Key).Status.Causes; spent.statusWrites != want || len(causes) != 2 {
+				t.Errorf("%d status writes, want %d; the causes are %v", spent.statusWrites, want, causes)
+			}
+		})
+	}
+}
+
 func TestADeployThatStopsMovingIsReportedWithinAMinute(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.withDefaults().withLeader()

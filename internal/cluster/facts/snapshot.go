@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -43,20 +44,14 @@ func (g *Gathering) readPods(ctx context.Context) error {
 		g.Facts.Snapshot = freshness.Snapshot{Pods: pods, Nodes: cached.nodes, Revision: g.ReconcileCache.revision}
 		g.reused = true
 		return nil
-	case request.FollowsDeploy(g.Request, g.Facts.Rollout, !g.Workload.GenerationNotObserved(), g.knowsRevision()):
+	case request.FollowsDeploy(g.Request, g.Facts.Rollout, !g.Workload.GenerationNotObserved()):
 		g.Facts.PodsLeftOut = true
 		g.Facts.Snapshot = freshness.Snapshot{}
-		if !g.Workload.GenerationNotObserved() {
-			g.Facts.Revision = g.ReconcileCache.revision
-		}
-		return nil
+		// If a list of Pods follows, it must not rely on ReplicaSets that were listed before it.
+		return g.readRevision(ctx, g.Resolver.Workloads.Inspect(g.Workload))
 	default:
 		return g.ReadSnapshot(ctx)
 	}
-}
-
-func (g *Gathering) knowsRevision() bool {
-	return g.ReconcileCache.revision != nil && g.ReconcileCache.generation == g.Workload.Generation()
 }
 
 // ReadSnapshot lists the Pods of the workload, reads the nodes that matter, and finds its current revision.
@@ -78,7 +73,7 @@ func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 	}
 	g.observeOlderPods()
 	g.checkMounts()
-	if err := g.readRevision(ctx); err != nil {
+	if err := g.readRevision(ctx, g.inspection); err != nil {
 		return err
 	}
 	g.Facts.PodSummary = rollout.SummarizePods(g.inspection.Pods.OfRollout, g.Facts.Revision)
@@ -101,15 +96,15 @@ func (g *Gathering) readNodes(ctx context.Context) (err error) {
 }
 
 // readRevision finds the current revision, unless the Pods are proof enough. The revision of a workload's generation never changes.
-func (g *Gathering) readRevision(ctx context.Context) (err error) {
+func (g *Gathering) readRevision(ctx context.Context, inspection *workload.Inspection) (err error) {
 	if g.Facts.Rollout.RestartsByEviction {
 		return nil
 	}
-	if !g.knowsRevision() {
+	if g.ReconcileCache.revision == nil || g.ReconcileCache.generation != g.Workload.Generation() {
 		g.ReconcileCache.generation = g.Workload.Generation()
 		g.ReconcileCache.revision = nil
 		if g.workloadIsLive || trial.NeedsPods(&g.Facts) || assess.NeedsRevision(g.Request, &g.Facts) {
-			g.ReconcileCache.revision, err = g.inspection.Revision(ctx)
+			g.ReconcileCache.revision, err = inspection.Revision(ctx)
 		}
 	}
 	g.Facts.Revision = g.ReconcileCache.revision

@@ -2,6 +2,7 @@ package request
 
 import (
 	"fmt"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -103,12 +104,19 @@ func (d decision) drain() (step Step) {
 
 const awaitingOtherRollout = "waiting for the workload's current rollout to finish"
 
+// deployReadTime is how long KICK may take to read the other sources of a deploy, before it stores the wait with the causes that it knows.
+const deployReadTime = 5 * time.Second
+
 func (d decision) awaitOtherRollout() Step {
 	message := d.withCountsIfDiagnosed(awaitingOtherRollout)
 	if d.Crashing {
 		message = awaitingOtherRollout + ", but its new Pods are crashing: " + rolloutMessage(d.facts)
 	}
-	return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
+	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
+	if len(d.ReopenedBy) > 0 && len(d.facts.NewerVersionUnread) > 0 {
+		step.StoreAfter = timeutil.Earliest(d.RequiredChanges.Latest(), d.now).Add(deployReadTime)
+	}
+	return step
 }
 
 // awaitResume waits for somebody to resume a paused Deployment. KICK never restarts a paused Deployment.

@@ -11,7 +11,7 @@ import (
 
 // FollowsDeploy reports whether the workload's status may be enough for a decision: its controller has not observed somebody else's
 // template yet, or the request already waits for that rollout and old Pods are left. Next asks for the Pods if it needs them after all.
-func FollowsDeploy(status *v1alpha1.KickRequestStatus, state rollout.State, observed, knowsRevision bool) bool {
+func FollowsDeploy(status *v1alpha1.KickRequestStatus, state rollout.State, observed bool) bool {
 	if status == nil || state.Complete || state.ProgressFromPods || state.OnDelete {
 		return false
 	}
@@ -21,7 +21,7 @@ func FollowsDeploy(status *v1alpha1.KickRequestStatus, state rollout.State, obse
 	case !observed:
 		return true
 	default:
-		return stage == requeststatus.AwaitingRollout && knowsRevision && state.Progress.Remaining > 0
+		return stage == requeststatus.AwaitingRollout && state.Progress.Remaining > 0
 	}
 }
 
