@@ -10,28 +10,39 @@ import (
 
 // metric is one row of a comparison.
 type metric struct {
-	name, unit string
+	// phase names the phase that measures it.
+	phase, name, unit string
 	of         func(*Report) float64
 	// ratio is the target for this build divided by the other, and most the target for this build alone. Zero means none.
 	ratio, most float64
 }
 
 var comparedMetrics = []metric{
-	{name: "CPU, adoption", unit: "s", of: func(r *Report) float64 { return r.Usage["adoption"].CPU.Seconds() }},
-	{name: "CPU, single changes", unit: "s", of: cpuOf("defaults/change")},
-	{name: "CPU, many consumers", unit: "s", of: cpuOf("defaults/fan-out")},
-	{name: "CPU, many sources", unit: "s", of: cpuOf("defaults/burst")},
-	{name: "requests per restart, single changes", most: requestsPerChange, of: requestsOf("defaults/change")},
-	{name: "requests per restart, many consumers", most: requestsPerConsumer, of: requestsOf("defaults/fan-out")},
-	{name: "requests per restart, many sources", most: requestsPerQueuedChange, of: requestsOf("defaults/burst")},
-	{name: "peak memory", unit: "MiB", most: peakMebibytesOfS, of: func(r *Report) float64 {
+	{phase: "adoption", name: "CPU, adoption", unit: "s", of: func(r *Report) float64 { return r.Usage["adoption"].CPU.Seconds() }},
+	{phase: "adoption", name: "time of adoption", unit: "s", of: func(r *Report) float64 { return r.Adoption.Seconds() }},
+	{phase: "defaults", name: "CPU, single changes", unit: "s", of: cpuOf("defaults/change")},
+	{phase: "defaults", name: "CPU, many consumers", unit: "s", of: cpuOf("defaults/fan-out")},
+	{phase: "defaults", name: "CPU, many sources", unit: "s", of: cpuOf("defaults/burst")},
+	{phase: "defaults", name: "requests per restart, single changes", most: requestsPerChange, of: requestsOf("defaults/change")},
+	{phase: "defaults", name: "requests per restart, many consumers", most: requestsPerConsumer, of: requestsOf("defaults/fan-out")},
+	{phase: "defaults", name: "requests per restart, many sources", most: requestsPerQueuedChange, of: requestsOf("defaults/burst")},
+	{phase: "defaults", name: "peak memory", unit: "MiB", most: peakMebibytesOfS, of: func(r *Report) float64 {
 		return mebibytes(r.Usage["defaults"].PeakRSS)
 	}},
-	{name: "time of adoption", unit: "s", of: func(r *Report) float64 { return r.Adoption.Seconds() }},
-	{name: "last stamp, many consumers", unit: "s", ratio: toleratedRatio, of: lastStampOf("defaults/fan-out")},
-	{name: "last stamp, many sources", unit: "s", ratio: toleratedRatio, of: lastStampOf("defaults/burst")},
-	{name: "no delays: one change, p50", unit: "ms", of: func(r *Report) float64 { return milliseconds(r.Stamps["change"].P50) }},
-	{name: "no delays: one change, p99", unit: "ms", of: func(r *Report) float64 { return milliseconds(r.Stamps["change"].P99) }},
+	{phase: "defaults", name: "last stamp, many consumers", unit: "s", ratio: toleratedRatio, of: lastStampOf("defaults/fan-out")},
+	{phase: "defaults", name: "last stamp, many sources", unit: "s", ratio: toleratedRatio, of: lastStampOf("defaults/burst")},
+	{phase: "deploys", name: "CPU, deploys", unit: "s", of: cpuOf("deploys")},
+	{phase: "deploys", name: "requests per deploy", most: requestsPerDeploy, of: requestsOf("deploys")},
+	{phase: "deploys", name: "status writes per deploy", most: statusWritesPerDeploy, of: statusWritesOf("deploys")},
+	{phase: "slow", name: "CPU, slow deploys", unit: "s", of: cpuOf("slow deploys")},
+	{phase: "slow", name: "requests per slow deploy", most: requestsPerDeploy, of: requestsOf("slow deploys")},
+	{phase: "slow", name: "status writes per slow deploy", most: statusWritesPerDeploy, of: statusWritesOf("slow deploys")},
+	{phase: "change", name: "no delays: one change, p50", unit: "ms", of: func(r *Report) float64 {
+		return milliseconds(r.Stamps["change"].P50)
+	}},
+	{phase: "change", name: "no delays: one change, p99", unit: "ms", of: func(r *Report) float64 {
+		return milliseconds(r.Stamps["change"].P99)
+	}},
 }
 
 func cpuOf(experiment string) func(*Report) float64 {
@@ -40,6 +51,10 @@ func cpuOf(experiment string) func(*Report) float64 {
 
 func requestsOf(experiment string) func(*Report) float64 {
 	return func(r *Report) float64 { return r.Costs[experiment].RequestsPerRestart }
+}
+
+func statusWritesOf(experiment string) func(*Report) float64 {
+	return func(r *Report) float64 { return r.Costs[experiment].StatusWrites }
 }
 
 func lastStampOf(experiment string) func(*Report) float64 {
@@ -51,6 +66,8 @@ func lastStampOf(experiment string) func(*Report) float64 {
 var comparisonPhases = []phase{
 	{name: "adoption", run: adoption},
 	{name: "defaults", run: withDefaults},
+	{name: "deploys", run: deploys},
+	{name: "slow", optional: true, run: slowDeploys},
 	{name: "change", run: func(ctx context.Context, b *bench) error {
 		if err := b.useSettings(ctx, withoutDelays); err != nil {
 			return err
@@ -78,7 +95,7 @@ func compare(ctx context.Context, o options, progress, table io.Writer) (c Compa
 		for _, build := range builds {
 			fmt.Fprintf(progress, "round %d of %d: %s\n", round+1, o.rounds, build.options.manager)
 			var report *Report
-			if report, err = runPhases(ctx, build.options, comparisonPhases, true, progress); err != nil {
+			if report, err = runPhases(ctx, build.options, chosen(comparisonPhases, o.phases), true, progress); err != nil {
 				break
 			}
 			*build.reports = append(*build.reports, report)
@@ -97,6 +114,9 @@ func (c Comparison) Markdown(out io.Writer) {
 	fmt.Fprintf(out, "\n%d workloads, median of %d\n\n", c.This[0].Shape.Workloads(), min(len(c.Other), len(c.This)))
 	fmt.Fprintf(out, "| measure | %s | %s | ratio | target | met |\n|---|---|---|---|---|---|\n", c.Other[0].Version, c.This[0].Version)
 	for _, f := range comparedMetrics {
+		if _, ran := c.This[0].Usage[f.phase]; !ran {
+			continue
+		}
 		other := f.median(c.Other)
 		this := f.median(c.This)
 		target := ""

@@ -71,7 +71,8 @@ func parseOptions(arguments []string) (options, error) {
 		"With -growth, how many restarts of the consumers of one change are measured once all are queued.")
 	flags.StringVar(&o.manager, "manager", "../../bin/manager", "The manager binary to measure. It has to accept this chart's flags.")
 	flags.StringVar(&o.against, "against", "",
-		"Another manager binary. The two are measured in turn, with the defaults, and the table shows their ratios.")
+		"Another manager binary. The two are measured in turn, with the defaults, and the table shows their ratios. "+
+			"Its phases are "+strings.Join(namesOf(comparisonPhases), ", ")+".")
 	flags.IntVar(&o.rounds, "rounds", 3, "With -against, how often each build is measured.")
 	flags.Func("phases", "The phases to run, separated by commas: "+strings.Join(namesOf(phases), ", ")+
 		". By default all run but the optional ones.",
@@ -112,7 +113,6 @@ func (o options) check() error {
 			return fmt.Errorf("there is no phase %q", name)
 		}
 	}
-	choosesPhases := o.growth || len(o.phases) > 0
 	capacity := maxWorkloads
 	if o.ordinary {
 		capacity /= ordinaryReplicas
@@ -124,8 +124,8 @@ func (o options) check() error {
 		return errors.New("-scale, -repeat, -rounds, -sample, -idle, -readers and -release-bytes must be positive")
 	case o.shape().Workloads() > capacity:
 		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale, or fewer -readers", capacity)
-	case o.against != "" && choosesPhases:
-		return errors.New("-against has phases of its own: leave out -phases and -growth")
+	case o.against != "" && o.growth:
+		return errors.New("-against has phases of its own: leave out -growth")
 	case slices.Contains(o.phases, widePhase) && len(o.phases) > 1:
 		return errors.New("the phase wide has clusters of its own: leave out the other phases")
 	case o.baseline != "" && !o.growth:
@@ -144,10 +144,14 @@ func (o options) shape() Shape {
 
 // offered returns the phases that -phases chooses from.
 func (o options) offered() []phase {
-	if o.growth {
+	switch {
+	case o.against != "":
+		return comparisonPhases
+	case o.growth:
 		return growthPhases
+	default:
+		return phases
 	}
-	return phases
 }
 
 func namesOf(phases []phase) []string {

@@ -11,6 +11,15 @@ func TestAnUnknownPhaseIsRefused(t *testing.T) {
 	}
 }
 
+func TestAComparisonOffersOnlyItsOwnPhases(t *testing.T) {
+	if _, err := parseOptions([]string{"-against=other", "-phases=deploys,slow"}); err != nil {
+		t.Error(err)
+	}
+	if _, err := parseOptions([]string{"-against=other", "-phases=idle"}); err == nil {
+		t.Error("a phase without a comparison is accepted")
+	}
+}
+
 func TestInvalidOptionsOfThePhaseWideAreRefused(t *testing.T) {
 	for _, argument := range []string{
 		"-phases=wide,change", "-wide=", "-wide=12x1000", "-wide=jobs:1x1", "-wide=daemonsets:0x1", "-wide=deployments:1x100000",

@@ -25,47 +25,57 @@ const (
 
 // slow repeats the deploys and the shared change with rollouts that take about a minute. The workloads stay in the cluster.
 func slow(ctx context.Context, b *bench) error {
-	workloads, err := b.createSlowWorkloads(ctx)
-	if err != nil {
+	if err := slowDeploys(ctx, b); err != nil {
+		return err
+	}
+	keys := keysOf(slowWorkloads())
+	change := func() (time.Time, error) {
+		return time.Now(), b.k8s.patch(ctx, configMap(slowNamespace, sharedName, 0), `{"data":{"value":"%d"}}`, b.k8s.revision.Add(1))
+	}
+	restart := func(ctx context.Context) ([]time.Duration, error) { return b.restarts(ctx, keys, change) }
+	return b.compareCanary(ctx, "slow", slowName, seriesStep{"fan-out", "1 change, %d consumers", keys, restart})
+}
+
+var slowName = fmt.Sprintf("%d slow Deployments and StatefulSets", 2*slowPerKind)
+
+// slowDeploys is the first half of slow.
+func slowDeploys(ctx context.Context, b *bench) error {
+	workloads := slowWorkloads()
+	if err := b.createSlowWorkloads(ctx, workloads); err != nil {
 		return err
 	}
 	if err := b.useSettings(ctx, defaultSettings); err != nil {
 		return err
 	}
-	name := fmt.Sprintf("%d slow Deployments and StatefulSets", len(workloads))
-	if err := b.measureDeploys(ctx, "slow deploys", "deploys of "+name, workloads); err != nil {
-		return err
-	}
-	keys := keysOf(workloads)
-	change := func() (time.Time, error) {
-		return time.Now(), b.k8s.patch(ctx, configMap(slowNamespace, sharedName, 0), `{"data":{"value":"%d"}}`, b.k8s.revision.Add(1))
-	}
-	restart := func(ctx context.Context) ([]time.Duration, error) { return b.restarts(ctx, keys, change) }
-	return b.compareCanary(ctx, "slow", name, seriesStep{"fan-out", "1 change, %d consumers", keys, restart})
+	return b.measureDeploys(ctx, "slow deploys", "deploys of "+slowName, workloads)
 }
 
-// createSlowWorkloads creates workloads that each have a Secret and a ConfigMap, and share a further ConfigMap.
-func (b *bench) createSlowWorkloads(ctx context.Context) (workloads []client.Object, err error) {
-	sources := []client.Object{configMap(slowNamespace, sharedName, 1)}
+func slowWorkloads() (workloads []client.Object) {
 	for i := range slowPerKind {
 		workloads = append(workloads, slowDeployment(fmt.Sprintf("web-%02d", i)), slowStatefulSet(fmt.Sprintf("db-%02d", i)))
 	}
+	return workloads
+}
+
+// createSlowWorkloads creates workloads that each have a Secret and a ConfigMap, and share a further ConfigMap.
+func (b *bench) createSlowWorkloads(ctx context.Context, workloads []client.Object) error {
+	sources := []client.Object{configMap(slowNamespace, sharedName, 1)}
 	for _, w := range workloads {
 		sources = append(sources, secret(slowNamespace, w.GetName(), 1), configMap(slowNamespace, w.GetName(), 1))
 	}
 	namespace := &corev1.Namespace{Name: slowNamespace}
 	// Timestamps have whole seconds, and the Pods have to be newer than their sources beyond doubt.
 	if err := errors.Join(b.k8s.create(ctx, []client.Object{namespace}, sources), sleep(ctx, 2*time.Second)); err != nil {
-		return nil, err
+		return err
 	}
 	if err := errors.Join(b.k8s.create(ctx, workloads), b.awaitRollouts(ctx, keysOf(workloads))); err != nil {
-		return nil, err
+		return err
 	}
 	if err := b.k8s.create(ctx, []client.Object{policy(slowNamespace)}); err != nil {
-		return nil, err
+		return err
 	}
 	b.addedNamespaces = append(b.addedNamespaces, slowNamespace)
-	return workloads, b.watcher.settled(ctx, keysOf(workloads), v1alpha1.PhaseNoLongerRequired)
+	return b.watcher.settled(ctx, keysOf(workloads), v1alpha1.PhaseNoLongerRequired)
 }
 
 func slowDeployment(name string) *appsv1.Deployment {
