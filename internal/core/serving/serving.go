@@ -78,7 +78,8 @@ func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
 func For(state rollout.State, pods []freshness.Pod, now time.Time, atLeast time.Duration) bool {
 	for i := range pods {
 		pod := &pods[i]
-		ready := !pod.Terminating() && !pod.NotReady && !pod.CrashLooping(now)
+		mayExitToo := pod.FollowsExit && now.Sub(pod.StableSince) < freshness.CrashFreeTime
+		ready := !pod.Terminating() && !pod.NotReady && !pod.CrashLooping(now) && !mayExitToo
 		lasted := atLeast == 0 || now.Sub(pod.StableSince) >= atLeast
 		if ready && lasted && takesTraffic(state, pod) {
 			return true
@@ -94,5 +95,6 @@ func takesTraffic(state rollout.State, pod *freshness.Pod) bool {
 // isTroubled is for a Pod that does not serve. A late start does not end an outage, because only a Pod that serves does.
 func isTroubled(pod *freshness.Pod, now time.Time) bool {
 	late := cmp.Or(pod.StartedAt, now).Sub(pod.CreatedAt) >= maxPending
-	return pod.Fails(now) || pod.Restarted || pod.CannotStart || !pod.NodeLostAt.IsZero() || late
+	crashed := pod.Restarted || pod.FollowsExit
+	return pod.Fails(now) || crashed || pod.CannotStart || !pod.NodeLostAt.IsZero() || late
 }

@@ -21,6 +21,11 @@ type edit = func(*corev1.Pod)
 
 // pod is created some seconds ago, and waits for its container.
 func pod(age int, edits ...edit) freshness.Pod {
+	evidence, _ := freshness.PodOf(object(age, edits...))
+	return evidence
+}
+
+func object(age int, edits ...edit) *corev1.Pod {
 	p := &corev1.Pod{
 		CreationTimestamp: ago(age),
 		Spec:              corev1.PodSpec{NodeName: "a", Containers: []corev1.Container{{Name: "app"}}},
@@ -32,8 +37,7 @@ func pod(age int, edits ...edit) freshness.Pod {
 	for _, apply := range edits {
 		apply(p)
 	}
-	evidence, _ := freshness.PodOf(p)
-	return evidence
+	return p
 }
 
 func waiting(reason string) edit {
@@ -138,6 +142,50 @@ func TestLevel(t *testing.T) {
 		"only the preview is ready":           {blueGreen, twoSets("green", "blue"), serving.Down},
 	} {
 		if got := serving.Of(tc.workload, tc.pods, now); got != tc.want {
+			t.Errorf("%s: got level %d, want %d", name, got, tc.want)
+		}
+	}
+}
+
+func neverRestarts(p *corev1.Pod) {
+	p.Spec.RestartPolicy = corev1.RestartPolicyAlways
+	p.Spec.Containers[0].RestartPolicy = new(corev1.ContainerRestartPolicyNever)
+}
+
+func ended(seconds int) edit {
+	return func(p *corev1.Pod) {
+		p.Status.Phase = corev1.PodFailed
+		p.Status.ContainerStatuses[0].State.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1, FinishedAt: ago(seconds)}
+	}
+}
+
+func TestLevelOfPodsThatACrashEnds(t *testing.T) {
+	ofStatefulSet := func(p *corev1.Pod) {
+		p.Name = "web-0"
+		p.OwnerReferences = []metav1.OwnerReference{{Kind: "StatefulSet", Name: "web", Controller: new(true)}}
+	}
+	for name, tc := range map[string]struct {
+		predecessor, successor []edit
+		want                   serving.Level
+	}{
+		"the replacement starts":             {[]edit{ended(201)}, nil, serving.Down},
+		"the replacement has just got ready": {[]edit{ended(201)}, []edit{ready(59)}, serving.Down},
+		"the replacement has stayed ready":   {[]edit{ended(201)}, []edit{ready(60)}, serving.Up},
+		"a Pod ended long before":            {[]edit{ended(900)}, nil, serving.Starting},
+		"a Pod has ended since":              {[]edit{ended(100)}, []edit{ready(5)}, serving.Up},
+		"a deploy has followed the crash":    {[]edit{ended(201), of("earlier")}, nil, serving.Starting},
+		"the earlier Pod was deleted":        {[]edit{ended(201), stopping(180)}, nil, serving.Starting},
+		"a long initialization":              {nil, []edit{initializing(120)}, serving.Starting},
+		"the same in a StatefulSet":          {nil, []edit{ofStatefulSet, initializing(120)}, serving.Down},
+		"a short one in a StatefulSet":       {nil, []edit{ofStatefulSet, initializing(119)}, serving.Starting},
+	} {
+		var exits freshness.Exits
+		if earlier := object(1000, append(tc.predecessor, neverRestarts)...); freshness.EndedByExit(earlier) {
+			exits.Add(earlier)
+		}
+		pods := []freshness.Pod{pod(200, append(tc.successor, neverRestarts)...)}
+		exits.MarkSuccessors(pods)
+		if got := serving.Of(serving.Workload{Replicas: 1}, pods, now); got != tc.want {
 			t.Errorf("%s: got level %d, want %d", name, got, tc.want)
 		}
 	}

@@ -32,6 +32,7 @@ type owner struct {
 	metav1.OwnerReference
 	namespace string
 	pods      []freshness.Pod
+	exits     freshness.Exits
 	// identities holds, by Pod, what tells it from another Pod of the same name.
 	identities map[string]podIdentity
 	// staticRefs holds, by Pod, the references that the kubelet never refreshes while their container runs.
@@ -66,6 +67,9 @@ func (i *inventory) readPods(ctx context.Context) error {
 	}
 	if err := i.each(ctx, &corev1.PodList{}, func(pod client.Object) { i.addPod(pod.(*corev1.Pod)) }, options); err != nil {
 		return fmt.Errorf("list the Pods: %w", err)
+	}
+	for _, o := range i.owners {
+		o.exits.MarkSuccessors(o.pods)
 	}
 	return nil
 }
@@ -124,6 +128,9 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 		}
 	}
 	pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses, pod.Status.EphemeralContainerStatuses...)
+	if freshness.EndedByExit(pod) {
+		i.ownerOf(pod).exits.Add(pod)
+	}
 	evidence, runs := freshness.PodOf(pod)
 	if !runs {
 		return

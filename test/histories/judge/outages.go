@@ -81,7 +81,7 @@ func (t *Trace) isDown(w Workload, at time.Time) bool {
 			return s.Workload == w.Name && s.CreatedAt.Equal(p.CreatedAt) && from.Sub(s.At) <= patience
 		})
 		scheduled := !p.ScheduledAt.IsZero() && p.ScheduledAt.Before(from)
-		shown := p.Crashed || p.WasReady || neverReady || from.Sub(p.ScheduledAt) > longestStart+patience
+		shown := p.Crashed || p.FollowsCrash || p.WasReady || neverReady || from.Sub(p.ScheduledAt) > longestStart+patience
 		return scheduled && shown
 	}
 	return w.WantsPods && slices.ContainsFunc(running(w.Pods), inTrouble) && !t.servedDuring(w, t.lately(at))
@@ -111,7 +111,7 @@ func (t *Trace) startsWell(w Workload, at time.Time) bool {
 	young := at.Add(-patience + settleTime)
 	starting := running(w.Pods)
 	unsound := func(p Pod) bool {
-		return p.WasReady || p.Crashed || p.NodeDown || p.CannotStart || p.CreatedAt.Before(young)
+		return p.WasReady || p.Crashed || p.FollowsCrash || p.NodeDown || p.CannotStart || p.CreatedAt.Before(young)
 	}
 	if len(starting) > 0 {
 		return !slices.ContainsFunc(starting, unsound)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -47,8 +48,10 @@ type Pod struct {
 	readyWhenLost bool
 	// probing is true while a failed readiness probe waits for its next try.
 	probing bool
-	// failedPredecessors counts the Pods in a row that a crash has ended before this one. Nothing in the cluster shows that.
+	// failedPredecessors counts the Pods in a row that a crash has ended before this one.
 	failedPredecessors int
+	// predecessor is the last of those Pods, if a ReplicaSet has kept it. The garbage collector has removed the earlier ones.
+	predecessor *corev1.Pod
 }
 
 // containerState is the part of a container that a status shows.
@@ -119,6 +122,9 @@ func (w *Workload) createPod(r *revision, ordinal int) {
 	}
 	if len(r.unreplaced) > 0 {
 		p.failedPredecessors = r.unreplaced[0].failedPredecessors + 1
+		if p.identity() == "" {
+			p.predecessor = r.unreplaced[0].failedObject()
+		}
 		r.unreplaced = r.unreplaced[1:]
 	}
 	w.Pods = append(w.Pods, p)
@@ -217,7 +223,7 @@ func (p *Pod) endsWith(k *Container) bool {
 	return p.Revision.ID.NeverRestarts && !k.isInit && !k.sidecar
 }
 
-// fail ends a Pod whose application is not restarted. KICK takes no evidence from a failed Pod, so the simulator removes it at once.
+// fail ends a Pod whose application is not restarted. From then on, it exists only as the predecessor of another Pod.
 func (p *Pod) fail() {
 	p.Workload.Cluster.Logf("%s: Pod %s has failed", p.Workload.Key, p.Name)
 	p.Deleted = true

@@ -20,8 +20,23 @@ func (w *Workload) listPods() []corev1.Pod {
 	objects := make([]corev1.Pod, len(w.Pods))
 	for i, p := range w.Pods {
 		objects[i] = p.object()
+		if p.predecessor != nil && !p.Deleted {
+			objects = append(objects, *p.predecessor)
+		}
 	}
 	return objects
+}
+
+// failedObject is a Pod that the exit of its application has ended.
+func (p *Pod) failedObject() *corev1.Pod {
+	object := p.object()
+	object.DeletionTimestamp = nil
+	object.DeletionGracePeriodSeconds = nil
+	object.Status.Phase = corev1.PodFailed
+	app := p.Containers[len(p.Containers)-1]
+	ended := &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: InSeconds(app.lastRun[0]), FinishedAt: InSeconds(app.lastRun[1])}
+	object.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: app.name, State: corev1.ContainerState{Terminated: ended}}}
+	return &object
 }
 
 // object is the Pod as the API server returns it.
