@@ -84,6 +84,7 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 		before = Usage{} // The experiment starts the process.
 	}
 	mark := b.bed.Audit().Mark()
+	began := time.Now()
 	latencies, err := run(ctx)
 	if err != nil {
 		return outcome{}, err
@@ -92,10 +93,15 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 	if err != nil {
 		return outcome{}, err
 	}
+	longWaits, err := b.k8s.longWaitsSince(ctx, began)
+	if err != nil {
+		return outcome{}, err
+	}
 	after, err := b.kick.usage()
 	cost := Cost{
 		CPU: after.CPU - before.CPU, RequestsPerRestart: float64(traffic.Total()) / float64(len(latencies)),
 		StatusWrites: float64(traffic.of("kickrequests")) / float64(len(latencies)),
+		LongWaits:    float64(longWaits) / float64(len(latencies)),
 	}
 	b.report.Traffic[name] = traffic
 	b.report.Stamps[name] = latenciesOf(latencies)

@@ -7,8 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/report"
 )
 
 // cluster is the client by which the benchmark creates and changes objects.
@@ -55,4 +58,13 @@ func (c *cluster) change(ctx context.Context, keys ...client.ObjectKey) (time.Ti
 		return time.Time{}, fmt.Errorf("change Secrets: %w", err)
 	}
 	return slices.MinFunc(answered, time.Time.Compare), nil
+}
+
+// longWaitsSince counts the restarts that KICK has reported as delayed.
+func (c *cluster) longWaitsSince(ctx context.Context, since time.Time) (int, error) {
+	var events corev1.EventList
+	if err := c.List(ctx, &events, client.MatchingFields{"reason": report.EventKickDelayed}); err != nil {
+		return 0, fmt.Errorf("list the events: %w", err)
+	}
+	return len(slices.DeleteFunc(events.Items, func(event corev1.Event) bool { return event.EventTime.Time.Before(since) })), nil
 }

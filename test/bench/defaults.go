@@ -81,6 +81,7 @@ func (r *Report) addCanaryCost(consumers string, with, without outcome) {
 	r.add(name, "CPU, as a multiple of canary: 0", with.CPU.Seconds()/without.CPU.Seconds(), "").atMost(canaryCPURatio)
 	r.add(name, "peak RSS, as a multiple of canary: 0", float64(with.peakRSS)/float64(without.peakRSS), "").atMost(canaryMemoryRatio)
 	r.add(name, followerWritesRow, with.StatusWrites-without.StatusWrites, "").atMost(statusWritesPerFollower)
+	r.add(name, "of those, reports of a long wait", with.LongWaits-without.LongWaits, "")
 }
 
 const followerWritesRow = "status writes per consumer, beyond those of canary: 0"

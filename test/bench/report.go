@@ -41,6 +41,8 @@ type Cost struct {
 	RequestsPerRestart float64       `json:"requestsPerRestart"`
 	// StatusWrites counts the writes of a KickRequest's status, for each restart.
 	StatusWrites float64 `json:"statusWrites"`
+	// LongWaits counts those of the writes that report a wait as long. Their number depends on how fast the cluster replaces Pods.
+	LongWaits float64 `json:"longWaits"`
 }
 
 // Row is one measurement against its target.
