@@ -12,7 +12,7 @@ import (
 type metric struct {
 	// phase names the phase that measures it.
 	phase, name, unit string
-	of         func(*Report) float64
+	of                func(*Report) float64
 	// ratio is the target for this build divided by the other, and most the target for this build alone. Zero means none.
 	ratio, most float64
 }
