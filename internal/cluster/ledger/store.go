@@ -3,6 +3,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -221,7 +222,8 @@ func (s *Store) Size() int { return len(s.Keys()) }
 // Flush stores the in-memory updates.
 func (s *Store) Flush(ctx context.Context) error {
 	s.mu.Lock()
-	ledgers := slices.Collect(maps.Values(s.ledgers))
+	// A fixed order lets a test replay a failing write.
+	ledgers := slices.SortedFunc(maps.Values(s.ledgers), func(a, b *namespaceLedger) int { return cmp.Compare(a.namespace, b.namespace) })
 	s.mu.Unlock()
 	var errs []error // A failing ledger must not block the others.
 	for _, nsLedger := range ledgers {
