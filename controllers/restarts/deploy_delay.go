@@ -11,14 +11,19 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/requeststatus"
 )
 
 // A deploy writes some sources and then the Pod template, usually within a second. A decision after each write would list the Pods and
 // store a status that the next write replaces. So the first decision comes a moment later. The ledger has the change meanwhile, and the
-// quiet period outlasts the delay, so no restart is later.
+// quiet period outlasts the delay, so a restart is later only if KICK has seen its change late.
 const maxDeployDelay = time.Second
 
-func deployDelay(effective policy.Effective) time.Duration {
+// deployDelay is zero for a stalled request, because the change may be the fix, and the plugin fails on a stalled status.
+func deployDelay(effective policy.Effective, kickRequest *v1alpha1.KickRequest) time.Duration {
+	if kickRequest != nil && requeststatus.IsStalled(&kickRequest.Status) {
+		return 0
+	}
 	quiet, maxQuiet := effective.QuietPeriod()
 	return min(maxDeployDelay, quiet/2, maxQuiet/2)
 }
@@ -27,7 +32,8 @@ func deployDelay(effective policy.Effective) time.Duration {
 func (c *Controller) EnqueueForChange(ctx context.Context, key source.Key, managed []facts.Consumer) {
 	delay := maxDeployDelay
 	for _, consumer := range managed {
-		delay = min(delay, deployDelay(consumer.Policy))
+		kickRequest, _ := c.latestRequest(ctx, consumer.Workload.Key)
+		delay = min(delay, deployDelay(consumer.Policy, kickRequest))
 	}
 	c.enqueueConsumersAfter(ctx, key, delay)
 }

@@ -151,6 +151,20 @@ func TestTheWaitForADeployIsStoredOnceItsSourcesAreRead(t *testing.T) {
 	}
 }
 
+func TestAFixEndsAStallWithoutTheDelayForADeploy(t *testing.T) {
+	forEachKind(t, func(s *scenario) {
+		s.withDefaults().withLeader()
+		s.c.Write(simulator.DB, map[string]string{})
+		s.c.Advance(time.Hour)
+		s.expectStalled(v1alpha1.ReasonMissingSource, "secret/db")
+		s.rotate("3")
+		s.c.Advance(100 * time.Millisecond)
+		if described := s.c.DescribeRequest(s.w); !strings.Contains(described, v1alpha1.ReasonQuietPeriod) {
+			s.Errorf("the request is %s", described)
+		}
+	})
+}
+
 func TestADeployThatStopsMovingIsReportedWithinAMinute(t *testing.T) {
 	forEachKind(t, func(s *scenario) {
 		s.withDefaults().withLeader()

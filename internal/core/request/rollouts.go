@@ -113,7 +113,7 @@ func (d decision) awaitOtherRollout() Step {
 		message = awaitingOtherRollout + ", but its new Pods are crashing: " + rolloutMessage(d.facts)
 	}
 	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
-	if len(d.ReopenedBy) > 0 && len(d.facts.NewerVersionUnread) > 0 {
+	if len(d.ReopenedBy) > 0 && len(d.facts.NewerVersionUnread) > 0 && !requeststatus.IsStalled(d.before) {
 		step.StoreAfter = timeutil.Earliest(d.RequiredChanges.Latest(), d.now).Add(deployReadTime)
 	}
 	return step
