@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"runtime"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -55,8 +56,26 @@ func TestACachedRequestLacksOnlyItsManagedFields(t *testing.T) {
 	}
 }
 
+// following returns a request that waits for a canary. Its message is longer than any text in intern's pool.
+func following(t *testing.T, n int) *v1alpha1.KickRequest {
+	t.Helper()
+	message := func() string { return strings.Repeat("waiting for the canary; ", 20) }
+	r := restartedOnce(t, n)
+	r.Status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonAwaitingCanary, Message: message()}
+	for i := range r.Status.Conditions {
+		r.Status.Conditions[i].Message = message()
+	}
+	return r
+}
+
 func TestACachedRequestTakesLittleMemory(t *testing.T) {
-	const requests, maxBytes = 5000, 2000
+	t.Run("after a restart", func(t *testing.T) { checkCachedSize(t, restartedOnce, 2000) })
+	t.Run("behind a canary", func(t *testing.T) { checkCachedSize(t, following, 2200) })
+}
+
+func checkCachedSize(t *testing.T, received func(*testing.T, int) *v1alpha1.KickRequest, maxBytes int) {
+	t.Helper()
+	const requests = 5000
 	live := func() int {
 		var stats runtime.MemStats
 		runtime.GC()
@@ -66,7 +85,7 @@ func TestACachedRequestTakesLittleMemory(t *testing.T) {
 	cached := make([]any, requests)
 	before := live()
 	for n := range cached {
-		cached[n] = slimmed(t, restartedOnce(t, n))
+		cached[n] = slimmed(t, received(t, n))
 	}
 	if each := (live() - before) / requests; each > maxBytes {
 		t.Errorf("a request takes %d bytes, want at most %d", each, maxBytes)
