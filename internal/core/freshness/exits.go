@@ -10,12 +10,18 @@ import (
 	"github.com/kick-dev/kick/internal/core/timeutil"
 )
 
-// replacementTime is how long a controller may take to replace a Pod that has ended.
-const replacementTime = time.Minute
+const (
+	// replacementTime is how long a controller may take to replace a Pod that has ended.
+	replacementTime = time.Minute
+	// exitTolerance covers the whole seconds of timestamps, and a node whose clock is a little ahead.
+	exitTolerance = 2 * time.Second
+)
 
-// Exits holds, by controller, when the exit of a container has ended a Pod. A ReplicaSet keeps such Pods, and only they show that its
+// Exits holds, by controller, the Pods that the exit of a container has ended. A ReplicaSet keeps such Pods, and only they show that its
 // young Pods are no healthy start. The zero value is empty.
-type Exits struct{ byController map[string][]time.Time }
+type Exits struct{ byController map[string][]endedPod }
+
+type endedPod struct{ createdAt, exitedAt time.Time }
 
 // EndedByExit reports whether a container with its own restartPolicy has ended a Pod. The containers of a deleted Pod have to exit.
 func EndedByExit(pod *corev1.Pod) bool {
@@ -31,21 +37,46 @@ func (e *Exits) Add(pod *corev1.Pod) {
 		}
 	}
 	if e.byController == nil {
-		e.byController = map[string][]time.Time{}
+		e.byController = map[string][]endedPod{}
 	}
 	controller := rollout.OriginOf(pod).Controller
-	e.byController[controller] = append(e.byController[controller], last.Add(nodeClockLag(pod, scheduledAt(pod))))
+	ended := endedPod{createdAt: pod.CreationTimestamp.Time, exitedAt: last.Add(nodeClockLag(pod, scheduledAt(pod)))}
+	e.byController[controller] = append(e.byController[controller], ended)
 }
 
-// MarkSuccessors sets FollowsExit in the Pods that were created for those that have ended. The clock of a node may be a little ahead.
+// MarkSuccessors sets FollowsExit in the Pods that were created for those that have ended.
 func (e *Exits) MarkSuccessors(pods []Pod) {
-	for _, times := range e.byController {
-		slices.SortFunc(times, time.Time.Compare)
-	}
+	byController := map[string][]*Pod{}
 	for i := range pods {
-		pod := &pods[i]
-		times := e.byController[pod.Origin.Controller]
-		first, _ := slices.BinarySearchFunc(times, pod.CreatedAt.Add(-replacementTime), time.Time.Compare)
-		pod.FollowsExit = first < len(times) && !times[first].After(pod.CreatedAt.Add(2*time.Second))
+		if controller := pods[i].Origin.Controller; e.byController[controller] != nil {
+			byController[controller] = append(byController[controller], &pods[i])
+		}
+	}
+	for controller, own := range byController {
+		markSuccessors(own, e.byController[controller])
+	}
+}
+
+// markSuccessors gives each exit the next Pod of its controller, which may have ended too. The later Pods of a rollout replace no such Pod.
+// Timestamps cannot tell apart the Pods that were created at about the time of an exit, so they all count.
+func markSuccessors(pods []*Pod, ended []endedPod) {
+	var earliestTimes []time.Time // They say from when each successor may have been created.
+	for _, pod := range ended {
+		pods = append(pods, &Pod{CreatedAt: pod.createdAt})
+		earliestTimes = append(earliestTimes, timeutil.Latest(pod.exitedAt.Add(-exitTolerance), pod.createdAt.Add(time.Nanosecond)))
+	}
+	slices.SortFunc(earliestTimes, time.Time.Compare)
+	slices.SortStableFunc(pods, func(a, b *Pod) int { return a.CreatedAt.Compare(b.CreatedAt) })
+	var doubtfulUntil time.Time
+	for _, pod := range pods {
+		for len(earliestTimes) > 0 && pod.CreatedAt.Sub(earliestTimes[0]) > replacementTime+exitTolerance {
+			earliestTimes = earliestTimes[1:]
+		}
+		pod.FollowsExit = !pod.CreatedAt.After(doubtfulUntil)
+		if len(earliestTimes) > 0 && !pod.CreatedAt.Before(earliestTimes[0]) {
+			pod.FollowsExit = true
+			doubtfulUntil = earliestTimes[0].Add(2 * exitTolerance)
+			earliestTimes = earliestTimes[1:]
+		}
 	}
 }

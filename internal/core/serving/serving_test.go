@@ -190,3 +190,33 @@ func TestLevelOfPodsThatACrashEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestEachExitHasOneSuccessor(t *testing.T) {
+	type life struct{ createdAgo, endedAgo int }
+	for name, tc := range map[string]struct {
+		ended      []life
+		createdAgo []int
+		want       []bool
+	}{
+		"a rollout goes on":               {[]life{{310, 300}}, []int{290, 300}, []bool{false, true}},
+		"the first successor ended too":   {[]life{{320, 310}, {310, 300}}, []int{300, 290}, []bool{true, false}},
+		"the controller is slow":          {[]life{{310, 300}, {310, 300}}, []int{290, 280, 270}, []bool{true, true, false}},
+		"a Pod came just before the exit": {[]life{{310, 300}}, []int{301, 299, 290}, []bool{true, true, false}},
+		"a Pod ended at once":             {[]life{{301, 300}}, []int{290}, []bool{true}},
+	} {
+		var exits freshness.Exits
+		for _, l := range tc.ended {
+			exits.Add(object(l.createdAgo, ended(l.endedAgo), neverRestarts))
+		}
+		var pods []freshness.Pod
+		for _, age := range tc.createdAgo {
+			pods = append(pods, pod(age, neverRestarts))
+		}
+		exits.MarkSuccessors(pods)
+		for i, want := range tc.want {
+			if pods[i].FollowsExit != want {
+				t.Errorf("%s: FollowsExit of Pod %d is %v", name, i, !want)
+			}
+		}
+	}
+}
