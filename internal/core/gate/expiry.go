@@ -50,6 +50,17 @@ func (i Input) withoutExpiryBypasses() Input {
 	return i
 }
 
+// FreezingPolicies names the policies whose suspension or closed schedule blocks the restart, each with its kind.
+func (i Input) FreezingPolicies() []string {
+	names := i.Policy.SuspendedPolicies()
+	for _, p := range i.withoutExpiryBypasses().Policy.AfterOverride(i.Override, i.ClusterOverride).Policies {
+		if !p.Schedule.Open(i.Now) {
+			names = append(names, p.Reference())
+		}
+	}
+	return names
+}
+
 // BypassedForExpiry names the policies whose closed windows the restart bypasses because of schedule.expiry, each with its kind.
 func (i Input) BypassedForExpiry() (names []string) {
 	for _, p := range i.Policy.Policies {
