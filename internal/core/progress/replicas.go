@@ -44,9 +44,7 @@ func (r *Readiness) listReplicas() {
 	pods := r.addedLast()
 	var lostNodes int32
 	for _, pod := range pods {
-		cameDuringSoak := !restart.SoakingSince.IsZero() && pod.CreatedAt.After(restart.SoakingSince)
-		addedDuringSoak := cameDuringSoak && !pod.HidesCrashes // Otherwise the newest Pod may replace one that a crash has ended.
-		hasSign := hasOrdinal(pod) || r.mayLackRoomByScaling(pod) || addedDuringSoak || restart.Succeeded
+		hasSign := hasOrdinal(pod) || r.mayLackRoomByScaling(pod) || r.cameAfterReplacements(pod) || restart.Succeeded
 		scaledUp := isSurplus() && hasSign
 		next := replica{Pod: pod, added: scaledUp || r.hasNewNode(pod), lostNode: r.hasLostNode(pod)}
 		if next.lostNode {
@@ -91,6 +89,13 @@ func (r *Readiness) addedLast() (pods []*freshness.Pod) {
 func (r *Readiness) mayLackRoomByScaling(pod *freshness.Pod) bool {
 	nodeIsKnown := isPerNode(pod) && !r.rollout.Nodes.ByName[nodeName(pod)].CreatedAt.IsZero()
 	return pod.WaitsForNode && !nodeIsKnown
+}
+
+// cameAfterReplacements reports whether a Pod was created during a soak that began with every replacement ready. With OnDelete, the soak
+// begins before the replacements exist. And if a crash ends a Pod, the newest Pod may stand in the place of that one.
+func (r *Readiness) cameAfterReplacements(pod *freshness.Pod) bool {
+	cameDuringSoak := !r.restart.SoakingSince.IsZero() && pod.CreatedAt.After(r.restart.SoakingSince)
+	return cameDuringSoak && !r.rollout.State.OnDelete && !pod.HidesCrashes
 }
 
 // cannotBeReplaced reports whether a terminating Pod keeps its name or its node from a replacement, because that node is down.
