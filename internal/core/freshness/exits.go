@@ -58,10 +58,13 @@ func (e *Exits) MarkSuccessors(pods []Pod) {
 }
 
 // markSuccessors gives each exit the next Pod of its controller, which may have ended too. The later Pods of a rollout replace no such Pod.
-// Timestamps cannot tell apart the Pods that were created at about the time of an exit, so they all count.
+// Timestamps cannot tell apart the Pods that were created at about the time of an exit, so they all count. If a Pod has ended within the
+// second of its creation, its successor may look like a sibling: there, only a Pod that is ready gets the benefit of the doubt.
 func markSuccessors(pods []*Pod, ended []endedPod) {
 	var earliestTimes []time.Time // They say from when each successor may have been created.
+	exitSeconds := map[int64]bool{}
 	for _, pod := range ended {
+		exitSeconds[pod.exitedAt.Unix()] = true
 		pods = append(pods, &Pod{CreatedAt: pod.createdAt})
 		earliestTimes = append(earliestTimes, timeutil.Latest(pod.exitedAt.Add(-exitTolerance), pod.createdAt.Add(time.Nanosecond)))
 	}
@@ -72,7 +75,8 @@ func markSuccessors(pods []*Pod, ended []endedPod) {
 		for len(earliestTimes) > 0 && pod.CreatedAt.Sub(earliestTimes[0]) > replacementTime+exitTolerance {
 			earliestTimes = earliestTimes[1:]
 		}
-		pod.FollowsExit = !pod.CreatedAt.After(doubtfulUntil)
+		unreadySinceExit := pod.NotReady && exitSeconds[pod.CreatedAt.Unix()]
+		pod.FollowsExit = unreadySinceExit || !pod.CreatedAt.After(doubtfulUntil)
 		if len(earliestTimes) > 0 && !pod.CreatedAt.Before(earliestTimes[0]) {
 			pod.FollowsExit = true
 			doubtfulUntil = earliestTimes[0].Add(2 * exitTolerance)

@@ -220,3 +220,20 @@ func TestEachExitHasOneSuccessor(t *testing.T) {
 		}
 	}
 }
+
+func TestAPodThatEndsWithinItsFirstSecondHidesNoOutageAndCausesNoFalseAlarm(t *testing.T) {
+	for name, tc := range map[string]struct {
+		pods []freshness.Pod
+		want serving.Level
+	}{
+		"its successor never starts": {[]freshness.Pod{pod(30, neverRestarts)}, serving.Down},
+		"a sibling serves":           {[]freshness.Pod{pod(30, neverRestarts), pod(30, neverRestarts, ready(20))}, serving.Up},
+	} {
+		var exits freshness.Exits
+		exits.Add(object(30, ended(30), neverRestarts))
+		exits.MarkSuccessors(tc.pods)
+		if got := serving.Of(serving.Workload{Replicas: int32(len(tc.pods))}, tc.pods, now); got != tc.want {
+			t.Errorf("%s: got level %d, want %d", name, got, tc.want)
+		}
+	}
+}

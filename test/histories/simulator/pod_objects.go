@@ -24,6 +24,13 @@ func (w *Workload) listPods() []corev1.Pod {
 			objects = append(objects, *p.predecessor)
 		}
 	}
+	for _, r := range w.revisions {
+		for _, p := range r.unreplaced {
+			if p.identity() == "" { // A ReplicaSet keeps its failed Pods.
+				objects = append(objects, *p.failedObject())
+			}
+		}
+	}
 	return objects
 }
 
