@@ -4,7 +4,6 @@ package serving
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -41,10 +40,8 @@ type Workload struct {
 
 // Of is the one definition of an outage.
 func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
-	// A DaemonSet keeps its Pod on a node that is down, and no longer counts that node among its replicas.
-	stranded := func(pod freshness.Pod) bool { return !pod.Terminating() && !pod.NodeLostAt.IsZero() }
-	lostItsNodes := w.Misscheduled > 0 && slices.ContainsFunc(pods, stranded)
-	wantsPods := w.Replicas > 0 || lostItsNodes
+	stranded := hasStrandedPod(w.State, pods)
+	wantsPods := w.Replicas > 0 || stranded
 	if !wantsPods || For(w.State, pods, now, 0) {
 		return Up
 	}
@@ -63,6 +60,8 @@ func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
 	}
 	lasts := func(since time.Time, limit time.Duration) bool { return !since.IsZero() && now.Sub(since) >= limit }
 	switch {
+	case stranded:
+		return Down
 	case live > 0:
 		return Starting
 	case w.PodsRefused, w.RevisionRefused, lasts(stoppedAt, maxPending):
@@ -72,6 +71,18 @@ func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
 	default:
 		return Starting
 	}
+}
+
+// hasStrandedPod reports whether a DaemonSet keeps a Pod on a node that it no longer counts, as it does when the node is down. Such a Pod
+// shows nothing itself if it was never ready.
+func hasStrandedPod(state rollout.State, pods []freshness.Pod) bool {
+	var kept int32
+	for i := range pods {
+		if !pods[i].Terminating() {
+			kept++
+		}
+	}
+	return state.Misscheduled > 0 && kept > state.Replicas
 }
 
 // For reports whether a Pod that takes traffic has been ready for some time, and is not between two crashes.

@@ -98,6 +98,8 @@ func TestLevel(t *testing.T) {
 	refused := serving.Workload{Replicas: 1, PodsRefused: true}
 	slowlyAvailable := serving.Workload{Replicas: 1, MinReadySeconds: 900}
 	blueGreen := serving.Workload{Replicas: 1, ActiveReplicaSet: "blue"}
+	lostOneNode := serving.Workload{Replicas: 1, Misscheduled: 1}
+	lostItsNode := serving.Workload{Misscheduled: 1}
 	crashing := []edit{crashedAfter(40), waiting("CrashLoopBackOff")}
 	type pods = []freshness.Pod
 	twoSets := func(healthy, broken string) pods {
@@ -124,6 +126,11 @@ func TestLevel(t *testing.T) {
 		"its init container never ends":       {one, pods{pod(300, initializing(300))}, serving.Down},
 		"within its startup probe":            {one, pods{pod(400, running(390), slow)}, serving.Starting},
 		"beside a Pod that never stops":       {one, pods{pod(9000, stopping(8000)), pod(5)}, serving.Starting},
+		"a DaemonSet leaves a node":           {lostOneNode, pods{pod(900, stopping(5)), pod(5)}, serving.Starting},
+		"it leaves its last node":             {lostItsNode, pods{pod(900, stopping(5))}, serving.Up},
+		"it serves beside a lost node":        {lostOneNode, pods{pod(30), pod(30, ready(20))}, serving.Up},
+		"a starting Pod has lost its node":    {lostOneNode, pods{pod(30), pod(30)}, serving.Down},
+		"and that was the last node":          {lostItsNode, pods{pod(30)}, serving.Down},
 		"a crash loop":                        {one, pods{pod(900, crashing...)}, serving.Down},
 		"ready between two crashes":           {one, pods{pod(900, crashedAfter(40), ready(30))}, serving.Down},
 		"the replacement has yet to serve":    {one, pods{pod(900, crashing...), pod(5)}, serving.Down},
