@@ -60,7 +60,7 @@ var podsFail = []string{
 }
 
 // ofOtherWorkloads names the workloads that fail with a change, unless they block as canaries. They may fail for a reason of their
-// own, so that withholds a step only while the change awaits its canary: a KickRequest shows that wait, except in a dry run.
+// own, so that withholds a step only while the change may await its canary.
 func ofOtherWorkloads(in Input, input gate.Input) []objection {
 	lacking := in.Explanation.RequiredResults().OfValues().Unproven().Changes()
 	names := sets.New[string]()
@@ -79,9 +79,8 @@ func ofOtherWorkloads(in Input, input gate.Input) []objection {
 	switch pod := in.otherFailingPod(lacking); {
 	case names.Delete(input.Canaries.SeenFailing...).Len() > 0:
 		text = "the new Pods of " + textutil.JoinShort(sets.List(names)) + " fail with this change, so those of this workload may too"
-		unknown := input.Canaries.Incomplete && input.Policy.DryRun()
-		if unknown || len(input.Canaries.WaitsFor) > 0 {
-			wayOut = advice.Say(fixValue)
+		if canaryUnknown(in, input) || len(input.Canaries.WaitsFor) > 0 {
+			wayOut = advice.Say(fixValue, "otherwise fix those workloads first")
 		}
 	case pod != "" && len(input.Canaries.SeenFailing) == 0:
 		text = "Pod " + pod + " of another workload fails with this change, so those of this workload may too"

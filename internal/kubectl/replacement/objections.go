@@ -159,7 +159,7 @@ func unchecked(in Input, input gate.Input, warnings advice.Steps) (steps advice.
 	}
 	canaryNamed := slices.ContainsFunc(warnings, func(step advice.Step) bool { return requeststatus.WaitFor(step.Block).IsCanary() })
 	unread := slices.Concat(in.Facts.NewerVersionUnread, in.Facts.NeverRead)
-	add(input.MayWaitForCanary() && input.Canaries.Incomplete && !canaryNamed && !passedGate(in, input), v1alpha1.ReasonAwaitingCanary,
+	add(canaryUnknown(in, input) && !canaryNamed, v1alpha1.ReasonAwaitingCanary,
 		"whether a canary has passed with this change, because only KICK can see all results")
 	add(in.SourceForbidden, v1alpha1.ReasonMissingSource, "whether the required Secrets and keys exist, because you may not read them")
 	add(input.Owners.FromRequestStatus, v1alpha1.ReasonSyncInProgress, "Argo CD or Flux, because you may not read their objects")
@@ -167,6 +167,12 @@ func unchecked(in Input, input gate.Input, warnings advice.Steps) (steps advice.
 	add(in.PodsForbidden, v1alpha1.ReasonPodsCrashing, "whether the Pods are ready, because you may not list them")
 	add(len(unread) > 0, v1alpha1.ReasonProgressing, "the last write to "+textutil.JoinShort(unread)+", because KICK has not read it")
 	return steps
+}
+
+// canaryUnknown reports whether the workload may have to wait for a canary that the plugin cannot see. A KickRequest shows only its first
+// block, so it hides that wait behind a pause, a freeze or a dry run.
+func canaryUnknown(in Input, input gate.Input) bool {
+	return input.MayWaitForCanary() && input.Canaries.Incomplete && !passedGate(in, input)
 }
 
 // passedGate reports whether KICK's own restart covers every change, and has not bypassed a canary for that.
