@@ -94,3 +94,26 @@ func TestARestartEndsAfterScalingDownBesideAPodThatWasDown(t *testing.T) {
 		t.Errorf("for the judge, the last rollout ended at %s", at)
 	}
 }
+
+// The same goes for a Pod that has lost its node, but only once each other Pod that was ready has a ready replacement.
+func TestARestartEndsAfterLosingANodeBesideAPodThatWasDown(t *testing.T) {
+	for flaw, ends := range map[simulator.Defect]bool{simulator.NoDefect: true, simulator.StaysNotReady: false} {
+		s := newScenario(t, v1alpha1.DaemonSet, 1)
+		s.w.ScaleTo(4)
+		s.w.MakeFaulty(0)
+		s.withLeader().c.Advance(5 * time.Minute)
+		s.rotate("2" + string(flaw))
+		s.c.Advance(time.Second)
+		s.expectRestarts(1)
+		s.w.LoseNode(s.w.NodeFor(1))
+		for _, pod := range s.w.Live() { // The Pod that is down holds up the rolling update.
+			if pod.Outdated() {
+				pod.Evict()
+			}
+		}
+		s.c.Advance(5 * time.Minute)
+		if at := s.c.Trace.StateOf(s.w).RolledOutAt; at.After(s.c.Trace.Patches[0].At) != ends {
+			t.Errorf("%s\nvalue%s: for the judge, the last rollout ended at %s", s.c.RecentLog(), flaw, at)
+		}
+	}
+}

@@ -65,23 +65,27 @@ func (w *Workload) writeStatus(current *revision) {
 // replacedAllItCan reports whether no old Pod is left on a reachable node, and as many Pods are ready as before, apart from those that
 // have lost their node, have come with a new one, or have been scaled away.
 func (w *Workload) replacedAllItCan(current *revision) bool {
-	var expected int32
-	for _, p := range w.readyBefore {
-		if scaledAway := p.identity() != "" && p.Ordinal >= int(w.Spec.Replicas); !scaledAway {
-			expected++
-		}
-	}
 	possible := w.Spec.Replicas
+	lost := map[string]bool{}
 	for _, p := range w.Pods {
 		isReplica := !p.Deleted || p.identity() != ""
 		switch {
 		case p.OnLostNode() && isReplica:
+			lost[p.identity()] = true
 			possible--
 		case p.Deleted:
 		case p.Revision != current:
 			return false
 		case w.IsDaemonSet() && !p.Ready && p.Node.JoinedAt.After(current.createdAt):
 			possible--
+		}
+	}
+	var expected int32
+	for _, p := range w.readyBefore {
+		scaledAway := p.Ordinal >= int(w.Spec.Replicas)
+		placeIsGone := scaledAway || lost[p.identity()]
+		if p.identity() == "" || !placeIsGone {
+			expected++
 		}
 	}
 	return int32(CountReady(w.Pods)) >= max(1, min(expected, possible))
