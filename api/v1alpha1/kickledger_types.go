@@ -81,6 +81,12 @@ type SourceRecord struct {
 	// +listType=atomic
 	Earlier []RecordedSpan `json:"earlier,omitempty"`
 
+	// tried lists still older versions, for which the ledger has a trial on which other namespaces rely.
+	//
+	// +optional
+	// +listType=atomic
+	Tried []RecordedSpan `json:"tried,omitempty"`
+
 	// absences lists the most recent periods in which the source was deleted, oldest first.
 	//
 	// +optional

@@ -36,6 +36,9 @@ func (c *Controller) read(
 		return nil, result, err
 	}
 	observed, result := sourcerecord.ObserveAll(record, states, c.Now())
+	if result == sourcerecord.ContentChanged {
+		observed.KeepTried(record, c.Ledger.Trials(key.Namespace).Of(key.Source).SharedDuring)
+	}
 	c.Metrics.RecordObservation(result)
 	return &observed, result, nil
 }

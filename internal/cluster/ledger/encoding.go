@@ -31,6 +31,7 @@ func encode(source sourceref.Source, record sourcerecord.Record) v1alpha1.Source
 		KeysOmitted:     record.Keys == nil,
 		Pending:         record.Pending,
 		Earlier:         encodeVersions(record.Previous),
+		Tried:           encodeVersions(record.Tried),
 		Emptied:         record.Emptied,
 		FirstSight:      metav1.NewTime(record.FirstReadAt),
 		Witnessed:       record.CreationObserved,
@@ -68,6 +69,7 @@ func decode(record *v1alpha1.SourceRecord) (name sourceref.Source, decoded sourc
 		Keys:               decodeKeys(record),
 		Pending:            record.Pending,
 		Previous:           decodeVersions(record.Earlier),
+		Tried:              decodeVersions(record.Tried),
 		Emptied:            record.Emptied,
 		FirstReadAt:        record.FirstSight.Time,
 		CreationObserved:   record.Witnessed,
@@ -130,7 +132,7 @@ func decodeKeys(record *v1alpha1.SourceRecord) sourcerecord.Keys {
 // recordSize is about how many bytes a record takes in a ledger object.
 func recordSize(source sourceref.Source, record sourcerecord.Record) int {
 	const perRecord, perKey, perSpan = 420, 115, 150
-	size := perRecord + len(source.Name) + perSpan*(len(record.Previous)+len(record.Absences)+len(record.Certificates))
+	size := perRecord + len(source.Name) + perSpan*(len(record.Previous)+len(record.Tried)+len(record.Absences)+len(record.Certificates))
 	for _, key := range record.Keys {
 		size += perKey + len(key.Name) + perSpan*len(key.Previous)
 	}

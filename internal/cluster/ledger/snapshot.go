@@ -59,6 +59,7 @@ var currentDigest = []byte{1}
 
 func withoutDigests(record sourcerecord.Record) sourcerecord.Record {
 	record.Previous = record.Previous.Redacted(record.Fingerprint, currentDigest)
+	record.Tried = nil
 	record.Fingerprint = currentDigest
 	for i, key := range record.Keys {
 		if key.Digest != nil {

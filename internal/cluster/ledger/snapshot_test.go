@@ -23,7 +23,8 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 		Previous: sourcerecord.PreviousVersions{
 			{Digest: []byte("digest-of-all"), Until: changed.Add(-time.Hour)}, {Digest: []byte("digest-between")},
 		},
-		Keys: sourcerecord.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
+		Tried: sourcerecord.PreviousVersions{{Digest: []byte("digest-tried")}},
+		Keys:  sourcerecord.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
 	}
 	if err := put(t, store, key("db"), stored); err != nil {
 		t.Fatal(err)
@@ -52,6 +53,9 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	}
 	if text := fmt.Sprintf("%s %+v %s %s", read.Fingerprint, read.Keys, read.Previous[0].Digest, read.Previous[1].Digest); strings.Contains(text, "digest") {
 		t.Errorf("a digest is leaked: %s", text)
+	}
+	if read.Tried != nil {
+		t.Errorf("a digest is leaked: %+v", read.Tried)
 	}
 	if snapshot.Size() != 1 || snapshot.Pending() != 1 || snapshot.Ledgers() != 1 {
 		t.Errorf("%d records, %d pending, in %d ledgers", snapshot.Size(), snapshot.Pending(), snapshot.Ledgers())

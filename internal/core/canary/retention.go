@@ -26,6 +26,14 @@ func (t Trials) AnyShared() bool {
 	return slices.ContainsFunc(t, func(trial v1alpha1.Trial) bool { return len(trial.SharedBy) > 0 })
 }
 
+// SharedDuring reports whether other namespaces rely on a trial of a change in a period.
+func (t Trials) SharedDuring(period sourcerecord.Span) bool {
+	return t.Where(func(trial v1alpha1.Trial) bool {
+		changedAt := trial.Change.ChangedAt.Time
+		return !changedAt.Before(period.Since) && changedAt.Before(period.Until)
+	}).AnyShared()
+}
+
 // MayBlock reports whether the trials of a deleted source, whose record is tried, block the workloads of a copy now or may do so later.
 func (t Trials) MayBlock(tried *sourcerecord.Record, follower FollowerCopy) bool {
 	switch troubled := t.Troubled(); {
@@ -64,6 +72,6 @@ func (t Trials) mayBlockAfterRecovery(tried *sourcerecord.Record, follower Follo
 	case hasCorrection, !hasEarlierContent:
 		return false
 	default:
-		return slices.ContainsFunc(tried.Previous, badAndStillToCome)
+		return slices.ContainsFunc(tried.Versions(), badAndStillToCome)
 	}
 }

@@ -64,8 +64,27 @@ func (p PreviousVersions) spansOf(digest []byte) (spans []Span) {
 	return spans
 }
 
+// KeepTried saves the versions that have left Previous since an earlier record, for as long as they have a trial.
+func (r *Record) KeepTried(before *Record, hasTrial func(Span) bool) {
+	replaced := PreviousVersion{Span{before.ChangedAt, r.ChangedAt}, before.Fingerprint}
+	r.Tried = nil
+	for _, version := range append(before.Versions(), replaced) {
+		onRecord := slices.ContainsFunc(r.Previous, func(kept PreviousVersion) bool { return kept.Since.Equal(version.Since) })
+		if !onRecord && hasTrial(version.Span) {
+			r.Tried = append(r.Tried, version)
+		}
+	}
+}
+
+// Versions returns all earlier versions on record, in no order.
+func (r Record) Versions() PreviousVersions { return slices.Concat(r.Tried, r.Previous) }
+
 // PeriodsWith returns the periods in which the source had the given content before its last change, oldest first.
-func (r Record) PeriodsWith(fingerprint []byte) []Span { return r.Previous.spansOf(fingerprint) }
+func (r Record) PeriodsWith(fingerprint []byte) []Span {
+	spans := append(r.Tried.spansOf(fingerprint), r.Previous.spansOf(fingerprint)...)
+	slices.SortStableFunc(spans, func(a, b Span) int { return a.Since.Compare(b.Since) })
+	return spans
+}
 
 // LastPeriodWith returns the last period in which the source had the given content before its last change, and false if none is on record.
 func (r Record) LastPeriodWith(fingerprint []byte) (Span, bool) {

@@ -43,6 +43,8 @@ type Record struct {
 	Pending bool
 	// Previous are the last versions of the content before the current version.
 	Previous PreviousVersions
+	// Tried are older versions that other namespaces may still have, and that a canary has tried for them.
+	Tried PreviousVersions
 	// Absences are the last periods in which the source was deleted.
 	Absences Absences
 	// Emptied is true while a Secret that had content has none.
