@@ -152,6 +152,8 @@ func TestARestartWhoseStampIsRestoredIsReportedOnce(t *testing.T) {
 		current.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: stamp}
 		if stamp == "" {
 			current.Spec.Template.Annotations = nil
+		} else {
+			current.Generation++ // A rollout begins, and the fake API server counts no generations.
 		}
 		f.must(f.client.Update(t.Context(), current))
 	}

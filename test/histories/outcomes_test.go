@@ -115,6 +115,32 @@ func TestOnlyAWriteThatMayBeAnUndoEndsARestart(t *testing.T) {
 	}
 }
 
+// The manager has had no answer to its last restart, so the annotation of the restart before is the last one that it knows to have set.
+func TestAnEarlierAnnotationDoesNotPassForTheRestartThatWasRemoved(t *testing.T) {
+	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet} {
+		t.Run(string(kind), func(t *testing.T) {
+			s := newScenario(t, kind, 1).withLeader()
+			s.rotate("2")
+			s.c.Advance(time.Hour)
+			earlier := s.w.Spec.ID.Stamp
+			s.c.LosesRestartAnswers = true
+			s.w.Timing.Startup = 20 * time.Second
+			s.rotate("3")
+			s.c.Advance(5 * time.Second)
+			s.expectRestarts(2)
+			s.c.LosesRestartAnswers = false
+			s.c.LosesRestarts = true
+			s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Stamp = earlier })
+			s.c.Advance(5 * time.Minute)
+			s.expectPhase(v1alpha1.PhaseExecuting)
+			s.c.LosesRestarts = false
+			s.c.Advance(time.Hour)
+			s.expectPhase(v1alpha1.PhaseSucceeded)
+			s.expectFresh()
+		})
+	}
+}
+
 func TestAFailureEndsWhenNoStalePodIsLeft(t *testing.T) {
 	s := slowRestart(t)
 	s.undo()

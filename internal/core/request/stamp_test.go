@@ -172,7 +172,8 @@ func TestARestartOnRecordIsNotWrittenOverALaterOne(t *testing.T) {
 	}
 }
 
-// Whoever removed the stamp, or another one, puts it back between the decision to write it again and the write.
+// Whoever removed the stamp, or another one, puts it back between the decision to write it again and the write. That rollout is not
+// KICK's, so only its Pods can show that they have the change.
 func TestARemovedStampThatIsBackIsNotWrittenAgain(t *testing.T) {
 	f := newFixture(t)
 	f.kick()
@@ -192,7 +193,8 @@ func TestARemovedStampThatIsBackIsNotWrittenAgain(t *testing.T) {
 	f.advance(1)
 	f.complete()
 	f.decide()
-	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Stamping", "Executing/RollingOut", "Succeeded/Succeeded")
+	f.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Stamping",
+		"WaitingForRollout/RolloutInProgress", "NoLongerRequired/AlreadyFresh")
 }
 
 func TestADeniedStampIsReportedAndRetriedSlowly(t *testing.T) {
