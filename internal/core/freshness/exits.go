@@ -83,4 +83,17 @@ func markSuccessors(pods []*Pod, ended []endedPod) {
 			earliestTimes = earliestTimes[1:]
 		}
 	}
+	unmarkSurplus(pods, len(ended))
+}
+
+// unmarkSurplus keeps the mark on no more ready Pods than have ended, because the others cannot be successors. Nothing shows which those
+// are, so it frees the Pods that have been ready for the shortest time.
+func unmarkSurplus(pods []*Pod, exits int) {
+	ready := slices.DeleteFunc(pods, func(pod *Pod) bool {
+		return !pod.FollowsExit || pod.StableSince.IsZero() || pod.Terminating() || pod.Restarted
+	})
+	slices.SortStableFunc(ready, func(a, b *Pod) int { return a.StableSince.Compare(b.StableSince) })
+	for _, pod := range ready[min(exits, len(ready)):] {
+		pod.FollowsExit = false
+	}
 }

@@ -244,3 +244,29 @@ func TestAPodThatEndsWithinItsFirstSecondHidesNoOutageAndCausesNoFalseAlarm(t *t
 		}
 	}
 }
+
+func TestAWorkloadServesIfMorePodsAreReadyThanHaveEnded(t *testing.T) {
+	young := func(edits ...edit) freshness.Pod { return pod(300, append(edits, neverRestarts)...) }
+	type pods = []freshness.Pod
+	for name, tc := range map[string]struct {
+		pods     pods
+		minReady time.Duration
+		want     bool
+	}{
+		"three are ready":              {pods{young(ready(30)), young(ready(20)), young(ready(10))}, 0, true},
+		"both may be successors":       {pods{young(ready(30)), young(ready(20)), young()}, 0, false},
+		"the third is shutting down":   {pods{young(ready(10)), young(ready(20)), young(ready(30), stopping(5))}, 0, false},
+		"the third is between crashes": {pods{young(ready(10)), young(ready(20)), young(ready(30), crashedAfter(5))}, 0, false},
+		"each has been ready for long": {pods{young(ready(15)), young(ready(20)), young(ready(30))}, 15 * time.Second, true},
+		"the third has just got ready": {pods{young(ready(10)), young(ready(20)), young(ready(30))}, 15 * time.Second, false},
+	} {
+		var exits freshness.Exits
+		for range 2 {
+			exits.Add(object(400, ended(301), neverRestarts))
+		}
+		exits.MarkSuccessors(tc.pods)
+		if got := serving.For(serving.Workload{}.State, tc.pods, now, tc.minReady); got != tc.want {
+			t.Errorf("%s: serves is %v", name, got)
+		}
+	}
+}
