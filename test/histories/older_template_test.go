@@ -59,3 +59,29 @@ func TestTheSpecOfAnOlderPodDecidesWhetherItIsStale(t *testing.T) {
 		}
 	}
 }
+
+func TestARequestAtTheGateWaitsForATerminatingPodOfAnOlderTemplate(t *testing.T) {
+	s := newScenario(t, v1alpha1.Deployment, 1).withDefaults()
+	s.writeKeys("1", "1")
+	s.c.Write(simulator.Config, map[string]string{"a": simulator.ContentMark})
+	s.c.Advance(time.Minute)
+	s.runSinglePod(simulator.ReadsKeyA)
+	s.suspend(true)
+	s.w.Timing.Pull = 3 * time.Minute
+	s.w.Timing.Stop = 20 * time.Minute
+	s.w.UpdateSpec(func(spec *simulator.WorkloadSpec) { spec.ID.Layout = simulator.ReadsKeyB })
+	s.c.Advance(time.Minute)
+	s.writeKeys("2", "1")
+	s.c.Advance(5 * time.Minute)
+	s.suspend(false)
+	s.c.Advance(time.Minute)
+	if len(s.w.Pods) == len(s.w.Live()) || !hasUnfinishedRequest(s.w) {
+		t.Errorf("%s\nwant a terminating Pod and an open request: %s", s.c.RecentLog(), s.c.DescribeRequest(s.w))
+	}
+	s.w.FinishTerminations()
+	s.c.Advance(time.Hour)
+	s.expectFresh()
+	if hasUnfinishedRequest(s.w) {
+		t.Errorf("in the end: %s", s.c.DescribeRequest(s.w))
+	}
+}

@@ -34,12 +34,8 @@ func (g *Gathering) olderPodsMayReadMore() bool {
 	if len(g.partlyRead) == 0 || g.Facts.Rollout.Partitioned {
 		return false
 	}
-	stage := requeststatus.Succeeded
-	if g.Request != nil {
-		stage = requeststatus.StageOf(g.Request)
-	}
-	followsRollout := stage == requeststatus.AwaitingRollout || stage.Executing()
-	return g.Facts.Rollout.MayHaveOldPods() || followsRollout
+	isOpen := g.Request != nil && !requeststatus.StageOf(g.Request).Ended()
+	return g.Facts.Rollout.MayHaveOldPods() || isOpen
 }
 
 // observeOlderPods moves the change of a source to the last one that an older Pod may lack.
