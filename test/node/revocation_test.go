@@ -65,19 +65,21 @@ var _ = Describe("A password", func() {
 		Expect(usersOfOldPassword()).To(BeEmpty())
 	})
 
-	It("cannot be revoked between two crashes of a program without a probe", func(ctx SpecContext) {
+	// The Pod has to stay ready after its crash. In a crash loop it is ready for seconds, and every check of the wait can miss those.
+	It("cannot be revoked while a program without a probe is ready again after a crash", func(ctx SpecContext) {
 		s := newScenario(ctx)
 		s.closeWindow() // No restart by KICK blocks the wait.
 		source := secret("old")
 		web := s.deployment(secretKeyRef)
 		s.deploy(source, web)
 		s.awaitRunning("old", web)
-		s.rewrite(source, truth.Rejected)
+		s.rewrite(source, "new")
 		Expect(k8s.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(s.namespace))).To(Succeed())
-		restarted := HaveField("Status.ContainerStatuses", ConsistOf(HaveField("RestartCount", Not(BeZero()))))
-		s.eventually(func(g Gomega) { g.Expect(s.pods(g, web)).To(ConsistOf(restarted)) })
+		s.awaitReads(web, "old", "new")
+		s.send(truth.Crash)
+		s.awaitContainerRestart(web)
 
-		wait := node.ClientCommand(ctx, releasedPlugin(), "wait", "secret/"+sourceName, "-n", s.namespace, "--timeout", "10m")
+		wait := node.ClientCommand(ctx, releasedPlugin(), "wait", "secret/"+sourceName, "-n", s.namespace, "--timeout", "3m")
 		_, stderr, err := pluginwait.Interrupt(wait, "ready for less than a minute after a container restart")
 		Expect(err).NotTo(HaveOccurred())
 		Expect(stderr).To(ContainSubstring("deployment/web has no available Pod"))
