@@ -40,7 +40,7 @@ type Workload struct {
 
 // Of is the one definition of an outage.
 func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
-	stranded := hasStrandedPod(w.State, pods)
+	stranded := hasStrandedPod(w, pods)
 	wantsPods := w.Replicas > 0 || stranded
 	if !wantsPods || For(w.State, pods, now, 0) {
 		return Up
@@ -74,15 +74,15 @@ func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
 }
 
 // hasStrandedPod reports whether a DaemonSet keeps a Pod on a node that it no longer counts, as it does when the node is down. Such a Pod
-// shows nothing itself if it was never ready.
-func hasStrandedPod(state rollout.State, pods []freshness.Pod) bool {
+// shows nothing itself if it was never ready. The status may be from before that node was replaced, and says nothing of a later Pod.
+func hasStrandedPod(w Workload, pods []freshness.Pod) bool {
 	var kept int32
 	for i := range pods {
-		if !pods[i].Terminating() {
+		if later := !w.StatusAt.IsZero() && pods[i].CreatedAt.After(w.StatusAt); !later && !pods[i].Terminating() {
 			kept++
 		}
 	}
-	return state.Misscheduled > 0 && kept > state.Replicas
+	return w.Misscheduled > 0 && kept > w.Replicas
 }
 
 // For reports whether a Pod that takes traffic has been ready for some time, and is not between two crashes.

@@ -100,6 +100,7 @@ func TestLevel(t *testing.T) {
 	blueGreen := serving.Workload{Replicas: 1, ActiveReplicaSet: "blue"}
 	lostOneNode := serving.Workload{Replicas: 1, Misscheduled: 1}
 	lostItsNode := serving.Workload{Misscheduled: 1}
+	lostItLately := serving.Workload{Misscheduled: 1, StatusAt: ago(30).Time}
 	crashing := []edit{crashedAfter(40), waiting("CrashLoopBackOff")}
 	type pods = []freshness.Pod
 	twoSets := func(healthy, broken string) pods {
@@ -131,6 +132,8 @@ func TestLevel(t *testing.T) {
 		"it serves beside a lost node":        {lostOneNode, pods{pod(30), pod(30, ready(20))}, serving.Up},
 		"a starting Pod has lost its node":    {lostOneNode, pods{pod(30), pod(30)}, serving.Down},
 		"and that was the last node":          {lostItsNode, pods{pod(30)}, serving.Down},
+		"in the second of the Pod's creation": {lostItLately, pods{pod(30)}, serving.Down},
+		"the status lags behind a new node":   {lostItLately, pods{pod(2)}, serving.Up},
 		"a crash loop":                        {one, pods{pod(900, crashing...)}, serving.Down},
 		"ready between two crashes":           {one, pods{pod(900, crashedAfter(40), ready(30))}, serving.Down},
 		"the replacement has yet to serve":    {one, pods{pod(900, crashing...), pod(5)}, serving.Down},
