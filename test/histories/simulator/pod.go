@@ -229,6 +229,18 @@ func (p *Pod) fail() {
 	p.Deleted = true
 	p.Revision.unreplaced = append(p.Revision.unreplaced, p)
 	p.remove()
+	if p.identity() == "" {
+		p.Workload.Cluster.After(time.Minute, p.abandon)
+	}
+}
+
+// abandon is for a failed Pod that a running controller has not replaced, because its ReplicaSet was scaled down. The Pod stays, and the
+// Pods of a later scale-up are not its successors.
+func (p *Pod) abandon() {
+	if r := p.Revision; !p.Workload.ControllerDown && slices.Contains(r.unreplaced, p) {
+		r.unreplaced = slices.DeleteFunc(r.unreplaced, func(other *Pod) bool { return other == p })
+		r.abandoned = append(r.abandoned, p)
+	}
 }
 
 // FinishTerminations removes the terminating Pods, as a node does that responds again.

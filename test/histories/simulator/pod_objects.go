@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -25,7 +26,7 @@ func (w *Workload) listPods() []corev1.Pod {
 		}
 	}
 	for _, r := range w.revisions {
-		for _, p := range r.unreplaced {
+		for _, p := range slices.Concat(r.unreplaced, r.abandoned) {
 			if p.identity() == "" { // A ReplicaSet keeps its failed Pods.
 				objects = append(objects, *p.failedObject())
 			}
