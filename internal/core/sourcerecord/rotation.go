@@ -13,6 +13,8 @@ type Rotation struct {
 	Keys []string
 	// Since is a whole second in which the source still had the old values. If it is zero, every earlier value may be an old value.
 	Since time.Time
+	// ScannedAt is the second of the scan before the change, zero for none. The writes before it belong to earlier rotations.
+	ScannedAt time.Time
 	// WaitStartedAt is when the user began to wait.
 	WaitStartedAt time.Time
 	// Interrupted is true if KICK has started after Since, and so may have read earlier writes late.
@@ -121,6 +123,7 @@ func (r Record) KeysChangedWith(rotation Rotation) (names []string) {
 // seen change since it began. The result is empty if the record rules out no key.
 func (r Record) RotatedKeys(rotation Rotation) (names []string) {
 	if len(rotation.Keys) > 0 {
+		rotation.Since = timeutil.Latest(rotation.Since, rotation.ScannedAt)
 		return slices.Concat(rotation.Keys, r.KeysChangedWith(rotation))
 	}
 	for _, key := range r.Keys {
