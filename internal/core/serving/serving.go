@@ -74,15 +74,17 @@ func Of(w Workload, pods []freshness.Pod, now time.Time) Level {
 }
 
 // hasStrandedPod reports whether a DaemonSet keeps a Pod on a node that it no longer counts, as it does when the node is down. Such a Pod
-// shows nothing itself if it was never ready. The status may be from before that node was replaced, and says nothing of a later Pod.
+// shows nothing itself if it was never ready. It is older than the status, which may be from before that node was replaced.
 func hasStrandedPod(w Workload, pods []freshness.Pod) bool {
+	var anyOlder bool
 	var kept int32
 	for i := range pods {
-		if later := !w.StatusAt.IsZero() && pods[i].CreatedAt.After(w.StatusAt); !later && !pods[i].Terminating() {
+		if !pods[i].Terminating() {
 			kept++
+			anyOlder = anyOlder || w.StatusAt.IsZero() || !pods[i].CreatedAt.After(w.StatusAt)
 		}
 	}
-	return w.Misscheduled > 0 && kept > w.Replicas
+	return anyOlder && w.Misscheduled > 0 && kept > w.Replicas
 }
 
 // For reports whether a Pod that takes traffic has been ready for some time, and is not between two crashes.

@@ -100,6 +100,7 @@ func TestLevel(t *testing.T) {
 	blueGreen := serving.Workload{Replicas: 1, ActiveReplicaSet: "blue"}
 	lostOneNode := serving.Workload{Replicas: 1, Misscheduled: 1}
 	lostItsNode := serving.Workload{Misscheduled: 1}
+	lostOneLately := serving.Workload{State: lostOneNode.State, StatusAt: ago(30).Time}
 	lostItLately := serving.Workload{Misscheduled: 1, StatusAt: ago(30).Time}
 	crashing := []edit{crashedAfter(40), waiting("CrashLoopBackOff")}
 	type pods = []freshness.Pod
@@ -134,6 +135,7 @@ func TestLevel(t *testing.T) {
 		"and that was the last node":          {lostItsNode, pods{pod(30)}, serving.Down},
 		"in the second of the Pod's creation": {lostItLately, pods{pod(30)}, serving.Down},
 		"the status lags behind a new node":   {lostItLately, pods{pod(2)}, serving.Up},
+		"the other node has a newer Pod":      {lostOneLately, pods{pod(40), pod(2)}, serving.Down},
 		"a crash loop":                        {one, pods{pod(900, crashing...)}, serving.Down},
 		"ready between two crashes":           {one, pods{pod(900, crashedAfter(40), ready(30))}, serving.Down},
 		"the replacement has yet to serve":    {one, pods{pod(900, crashing...), pod(5)}, serving.Down},
