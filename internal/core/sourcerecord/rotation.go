@@ -119,15 +119,22 @@ func (r Record) KeysChangedWith(rotation Rotation) (names []string) {
 	return names
 }
 
-// RotatedKeys returns the keys to which a rotation may have given a new value. If the rotation names none, they are those that KICK has
-// seen change since it began. The result is empty if the record rules out no key.
+// RotatedKeys returns the keys to which a rotation may have given a new value. After a scan, or if the rotation names none, every key
+// counts that KICK has seen change since the rotation began. The result is empty if the record rules out no key.
 func (r Record) RotatedKeys(rotation Rotation) (names []string) {
-	if len(rotation.Keys) > 0 {
-		rotation.Since = timeutil.Latest(rotation.Since, rotation.ScannedAt)
-		return slices.Concat(rotation.Keys, r.KeysChangedWith(rotation))
+	if len(rotation.Keys) == 0 {
+		return r.keysChangedSince(rotation.Since)
 	}
+	if !rotation.ScannedAt.IsZero() {
+		names = r.keysChangedSince(rotation.ScannedAt)
+		rotation.Since = timeutil.Latest(rotation.Since, rotation.ScannedAt)
+	}
+	return slices.Concat(names, rotation.Keys, r.KeysChangedWith(rotation))
+}
+
+func (r Record) keysChangedSince(since time.Time) (names []string) {
 	for _, key := range r.Keys {
-		if key.ChangedAt.After(r.FirstReadAt) && !key.ChangedAt.Before(rotation.Since) {
+		if key.ChangedAt.After(r.FirstReadAt) && !key.ChangedAt.Before(since) {
 			names = append(names, key.Name)
 		}
 	}
