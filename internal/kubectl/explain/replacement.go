@@ -18,6 +18,7 @@ func (in Input) ToReplace(method replacement.Method) advice.Steps {
 func (in Input) forReplacement(explanation request.Explanation) replacement.Input {
 	return replacement.Input{
 		Kind: in.Kind, Facts: &in.Facts, Explanation: explanation, Others: in.Others, FailingPods: in.FailingPods,
+		SpecUnobserved:  in.SpecUnobserved,
 		LedgerForbidden: in.LedgerForbidden || in.ChangesFromRequest || in.ChangesFromKICK,
 		SourceForbidden: in.SourceForbidden, PodsForbidden: in.PodsForbidden, PoliciesForbidden: len(in.ForbiddenPolicyReads) > 0,
 	}

@@ -127,7 +127,11 @@ func ofOwnPods(in Input, input gate.Input, method Method) []objection {
 	case excused: // The Pod was down before the restart, and may never recover. So the user decides.
 		return []objection{in.ofFailingPod(failing)}
 	case failing != nil && in.Facts.Revision == nil && method != DeletePods: // A new template may be the fix.
-		return []objection{in.ofFailingPod(failing)}
+		found := in.ofFailingPod(failing)
+		if in.SpecUnobserved { // The template may be the one that fails.
+			found.wayOut = advice.Say("run this command again when the workload's controller has observed the current spec")
+		}
+		return []objection{found}
 	case failing != nil && in.Facts.Revision != nil:
 		found := in.ofFailingPod(failing)
 		describe := advice.Describe.On(advice.In(input.Namespace, "pod/"+failing.Name), "to find out why")

@@ -57,6 +57,8 @@ type Input struct {
 	Others []*v1alpha1.KickRequest
 	// FailingPods are those of the whole namespace.
 	FailingPods []freshness.Pod
+	// SpecUnobserved is true until the workload's controller has observed the current spec. Its revision is unknown until then.
+	SpecUnobserved bool
 	// LedgerForbidden, SourceForbidden, PodsForbidden and PoliciesForbidden say what the user may not read.
 	LedgerForbidden, SourceForbidden, PodsForbidden, PoliciesForbidden bool
 }
