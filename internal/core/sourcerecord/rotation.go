@@ -15,6 +15,8 @@ type Rotation struct {
 	Since time.Time
 	// ScannedAt is the second of the scan before the change, zero for none. The writes before it belong to earlier rotations.
 	ScannedAt time.Time
+	// ByValue is true if Keys are those with an expected value, which does not say that the other keys were left alone.
+	ByValue bool
 	// WaitStartedAt is when the user began to wait.
 	WaitStartedAt time.Time
 	// Interrupted is true if KICK has started after Since, and so may have read earlier writes late.
@@ -119,15 +121,15 @@ func (r Record) KeysChangedWith(rotation Rotation) (names []string) {
 	return names
 }
 
-// RotatedKeys returns the keys to which a rotation may have given a new value. After a scan, or if the rotation names none, every key
+// RotatedKeys returns the keys to which a rotation may have given a new value. Unless the user has only named some keys, every key
 // counts that KICK has seen change since the rotation began. The result is empty if the record rules out no key.
 func (r Record) RotatedKeys(rotation Rotation) (names []string) {
 	if len(rotation.Keys) == 0 {
 		return r.keysChangedSince(rotation.Since)
 	}
-	if !rotation.ScannedAt.IsZero() {
-		names = r.keysChangedSince(rotation.ScannedAt)
-		rotation.Since = timeutil.Latest(rotation.Since, rotation.ScannedAt)
+	rotation.Since = timeutil.Latest(rotation.Since, rotation.ScannedAt)
+	if rotation.ByValue || !rotation.ScannedAt.IsZero() {
+		names = r.keysChangedSince(rotation.Since)
 	}
 	return slices.Concat(names, rotation.Keys, r.KeysChangedWith(rotation))
 }
