@@ -8,6 +8,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -61,6 +62,13 @@ func finishRollouts(ctx context.Context, workloads ...client.Object) {
 			g.Expect(complete(ctx, w)).To(BeTrue())
 		}).WithContext(ctx).Should(Succeed())
 	}
+}
+
+// setProgressDeadline waits until the controller has observed the edit. Until then KICK sees a rollout, and chooses another canary.
+func setProgressDeadline(ctx context.Context, d *appsv1.Deployment, seconds int32) {
+	GinkgoHelper()
+	change(ctx, d, func(d *appsv1.Deployment) { d.Spec.ProgressDeadlineSeconds = &seconds })
+	Eventually(func() bool { refresh(ctx, d); return d.Status.ObservedGeneration == d.Generation }).WithContext(ctx).Should(BeTrue())
 }
 
 // stampOf is the restartedAt annotation on the template of a workload.
